@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.OptionalLong;
@@ -30,7 +30,8 @@ public record ByteSize(long bytes) {
     try {
       bytes =
           unit.equalsIgnoreCase("s")
-              ? UnitFormat.toBytes(number.multiply(BigDecimal.valueOf(UnitFormat.SECTOR_BYTES)), "B")
+              ? UnitFormat.toBytes(
+                  number.multiply(BigDecimal.valueOf(UnitFormat.SECTOR_BYTES)), "B")
               : UnitFormat.toBytes(
                   number, unit.isEmpty() ? "B" : unit.toUpperCase(Locale.ROOT).replace('I', 'i'));
     } catch (IllegalArgumentException e) {

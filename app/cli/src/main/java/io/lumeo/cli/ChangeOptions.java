@@ -16,15 +16,13 @@ public class ChangeOptions extends StorageSystemOptions {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "1s",
-      description =
-          "Wait this long if the object is in use or locked (default: 1s).")
+      description = "Wait this long if the object is in use or locked (default: 1s).")
   Duration busyTimeout = Duration.ZERO;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description =
-          "Cancel between two steps after this time, as Ctrl-C does (default: never).")
+      description = "Cancel between two steps after this time, as Ctrl-C does (default: never).")
   @Nullable Duration timeout;
 
   /// Called by picocli.

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// A command's output streams and prompts.
 ///
 /// @param bytes the stream below `out`, for large documents; unlike `out`, it throws when a write
-///     fails
+///   fails
 /// @param terminal whether the console is a terminal; lazy, because the check is slow
 /// @param command the name by which the program was invoked, for suggested commands
 public record CliConsole(

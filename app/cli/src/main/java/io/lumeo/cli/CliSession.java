@@ -27,8 +27,10 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
     return context(options.selector(), options.output(), options.isDryRun(), yes);
   }
 
-  public LocalServiceContext context(SystemSelector selector, OutputOption output, boolean dryRun, boolean yes) {
-    return new LocalServiceContext(environment, selector, new ConsoleInteraction(this, output, dryRun, yes));
+  public LocalServiceContext context(
+      SystemSelector selector, OutputOption output, boolean dryRun, boolean yes) {
+    return new LocalServiceContext(
+        environment, selector, new ConsoleInteraction(this, output, dryRun, yes));
   }
 
   public LocalServiceContext context(ChangeOptions options) {

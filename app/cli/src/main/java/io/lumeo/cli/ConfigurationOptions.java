@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The options that choose a configuration and an output format. [HostOptions] and [StorageSystemOptions]
-/// extend them, so each option is declared once and a command offers only those it can use.
+/// The options that choose a configuration and an output format. [HostOptions] and
+/// [StorageSystemOptions] extend them, so each option is declared once and a command offers only
+/// those it can use.
 public class ConfigurationOptions {
   /// The help of `--config`.
   public static final String FILE =

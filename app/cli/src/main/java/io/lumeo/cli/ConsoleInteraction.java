@@ -2,8 +2,8 @@ package io.lumeo.cli;
 
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ProgressScope;
-import io.lumeo.service.UserInteraction;
 import io.lumeo.service.StopSignal;
+import io.lumeo.service.UserInteraction;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -57,11 +57,15 @@ class ConsoleInteraction implements UserInteraction {
     boolean watched = output.showsProgress(console);
     if (activity == ProgressKind.STEPS) {
       return new ProgressBar(
-          console.err(), watched, () -> stop().isRequested() || Thread.currentThread().isInterrupted());
+          console.err(),
+          watched,
+          () -> stop().isRequested() || Thread.currentThread().isInterrupted());
     }
     stop().arm();
     var unwatched =
-        activity == ProgressKind.MIGRATION ? TransferProgressDisplay.Style.LOGGED : TransferProgressDisplay.Style.HIDDEN;
+        activity == ProgressKind.MIGRATION
+            ? TransferProgressDisplay.Style.LOGGED
+            : TransferProgressDisplay.Style.HIDDEN;
     transfer =
         new TransferProgressDisplay(
             console.err(),

@@ -23,10 +23,10 @@ public enum ExitCode {
   REFUSED(4, "refused by a safety check, to prevent data loss"),
   FAILED(5, "an LVM or other system command failed"),
   PARTIAL(6, "partially completed; see 'lumeo plan list'"),
-  BUSY(
-      7,
-      "the pool, volume or port is in use, or the plan is out of date"),
-  DENIED(8, "permission denied: root is required, another user owns the files, or the token is invalid"),
+  BUSY(7, "the pool, volume or port is in use, or the plan is out of date"),
+  DENIED(
+      8,
+      "permission denied: root is required, another user owns the files, or the token is invalid"),
   TIMED_OUT(9, "timed out"),
   WOULD_CHANGE(10, "a dry run found changes to apply"),
   EXISTS(11, "the object already exists"),

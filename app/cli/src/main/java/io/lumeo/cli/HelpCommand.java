@@ -2,7 +2,8 @@ package io.lumeo.cli;
 
 import picocli.CommandLine.Command;
 
-/// `lumeo help`: the help topics that are not commands. [LumeoCommand] rewrites `help COMMAND` to `COMMAND --help`.
+/// `lumeo help`: the help topics that are not commands. [LumeoCommand] rewrites `help COMMAND` to
+/// `COMMAND --help`.
 @Command(name = "help", synopsisSubcommandLabel = "COMMAND")
 record HelpCommand(CliConsole console) {
   static final String EXIT_CODES = "exit-codes";

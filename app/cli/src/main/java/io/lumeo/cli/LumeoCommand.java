@@ -1,9 +1,9 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.UrlCredentialMasker;
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.SizeChange;
 import io.lumeo.storage.StorageSystemException;
@@ -19,11 +19,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -37,7 +34,6 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
@@ -46,7 +42,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /// The root command `lumeo`, and its error reporting.
 @Command(
     name = "lumeo",
-    description = "Manage thin volumes, snapshots and backups on pools, LVM, Ceph and LumeoFS clusters.",
+    description =
+        "Manage thin volumes, snapshots and backups on pools, LVM, Ceph and LumeoFS clusters.",
     versionProvider = LumeoCommand.VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     footer = {
@@ -69,10 +66,7 @@ public final class LumeoCommand {
       description = "Print the version.")
   boolean version;
 
-  @Option(
-      names = DEBUG,
-      scope = ScopeType.INHERIT,
-      description = "Print stack traces on errors.")
+  @Option(names = DEBUG, scope = ScopeType.INHERIT, description = "Print stack traces on errors.")
   boolean debug;
 
   static final class VersionProvider implements IVersionProvider {
@@ -96,28 +90,32 @@ public final class LumeoCommand {
     }
     if (typed.length > 0 && typed[0].equals("help") && !isHelpTopic(typed)) {
       var asked = Arrays.copyOfRange(typed, 1, typed.length);
-      return Stream.concat(Arrays.stream(expandArguments(asked)), Stream.of("--help")).toArray(String[]::new);
+      return Stream.concat(Arrays.stream(expandArguments(asked)), Stream.of("--help"))
+          .toArray(String[]::new);
     }
     return CommandAliases.expand(List.of(typed)).toArray(String[]::new);
   }
 
-private static boolean isHelpTopic(String... typed) { return typed.length > 1 && Set.of(HelpCommand.EXIT_CODES, "--help", "-h").contains(typed[1]); }
+  private static boolean isHelpTopic(String... typed) {
+    return typed.length > 1 && Set.of(HelpCommand.EXIT_CODES, "--help", "-h").contains(typed[1]);
+  }
 
   /// Runs a command line and returns its exit code.
   ///
   /// @param entries all commands except `completion` and `help`
-  public static int run(CliConsole console, List<SubcommandDefinition> entries, String... arguments) {
+  public static int run(
+      CliConsole console, List<SubcommandDefinition> entries, String... arguments) {
     return commandLine(console, entries, arguments).execute(arguments);
   }
 
   /// Builds the parser. Only the command that `arguments` name is instantiated.
   ///
   /// @param more all commands except `completion` and `help`
-  public static CommandLine commandLine(CliConsole console, List<SubcommandDefinition> more, String... arguments) {
+  public static CommandLine commandLine(
+      CliConsole console, List<SubcommandDefinition> more, String... arguments) {
     var lumeo = new LumeoCommand(console);
     var line = new CommandLine(lumeo);
-    var entries =
-        Stream.concat(more.stream(), builtIn(console)).toList();
+    var entries = Stream.concat(more.stream(), builtIn(console)).toList();
     var called = called(entries, arguments);
     // With a command as the first word, nothing lists or suggests the others.
     boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
@@ -127,7 +125,8 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
       if (alone && !called.equals(entry.parent())) {
         continue;
       }
-      boolean instantiate = List.of(called, verb).contains(entry.name()) || called.equals(COMPLETION);
+      boolean instantiate =
+          List.of(called, verb).contains(entry.name()) || called.equals(COMPLETION);
       var command = new CommandLine(instantiate ? entry.command().get() : CommandSpec.create());
       var usage = command.getCommandSpec().name(entry.simpleName()).usageMessage();
       usage.description(
@@ -157,8 +156,6 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     }
   }
 
-  
-
   private static CommandLine parent(CommandLine line, SubcommandDefinition entry) {
     return entry.parent().equals(entry.name())
         ? line
@@ -173,13 +170,17 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
         .orElse("");
   }
 
-  private static Stream<SubcommandDefinition> builtIn(CliConsole console) { return Stream.of(new SubcommandDefinition(
-        COMPLETION,
-        "Print a completion script for bash, zsh or fish.",
-        () -> new CompletionCommand(console)), new SubcommandDefinition("help", "Show the help of a command, or the exit codes.", () -> new HelpCommand(console)));
+  private static Stream<SubcommandDefinition> builtIn(CliConsole console) {
+    return Stream.of(
+        new SubcommandDefinition(
+            COMPLETION,
+            "Print a completion script for bash, zsh or fish.",
+            () -> new CompletionCommand(console)),
+        new SubcommandDefinition(
+            "help",
+            "Show the help of a command, or the exit codes.",
+            () -> new HelpCommand(console)));
   }
-
-  
 
   private IParameterExceptionHandler usageErrorHandler() {
     return (ParameterException e, String[] arguments) -> {
@@ -221,7 +222,8 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     var word = failure.getUnmatched().getFirst().split("=", 2)[0];
     var commands = failure.getCommandLine().getSubcommands().keySet();
     if (failure.isUnknownOption()) {
-      var suggestion = word.equals("--path") && options(failure).contains("--file") ? "--file" : word;
+      var suggestion =
+          word.equals("--path") && options(failure).contains("--file") ? "--file" : word;
       return commands.isEmpty()
           ? "unknown option '%s'%s".formatted(word, guess(suggestion, options(failure)))
           : "unknown option '%s'; put a command's options after the command".formatted(word);
@@ -230,7 +232,8 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
       return "unexpected argument '%s'%s".formatted(word, forgottenOption(failure, word));
     }
     var parent = failure.getCommandLine().getCommandSpec().qualifiedName(" ");
-    var suggestion = CommandAliases.hint(parent, word).map(" (%s)"::formatted).orElse(guess(word, commands));
+    var suggestion =
+        CommandAliases.hint(parent, word).map(" (%s)"::formatted).orElse(guess(word, commands));
     if (suggestion.isEmpty() && parent.equals("lumeo snapshot")) {
       suggestion =
           " (if it is a volume, take a snapshot with: lumeo snapshot create %s)"
@@ -304,14 +307,16 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     return switch (failure) {
       case StorageException e -> oneLine(e);
       case NoSuchFileException e -> e.getFile() + " does not exist";
-      case AccessDeniedException e -> oneLine(StorageException.Denied.forPath(Path.of(e.getFile())));
+      case AccessDeniedException e ->
+          oneLine(StorageException.Denied.forPath(Path.of(e.getFile())));
       case IOException e when e.getCause() instanceof AccessDeniedException denied ->
           explain(denied);
       case FileAlreadyExistsException e -> e.getFile() + " already exists; choose another name";
       case FileSystemException e when ExitCode.isNotADirectory(e) ->
           Path.of(e.getFile()).getParent() + " is not a directory; specify a pool's directory";
       case FileSystemException e when e.getReason() != null -> oneLine(e);
-      case InterruptedIOException _ -> "interrupted; no data was lost; run the command again to continue";
+      case InterruptedIOException _ ->
+          "interrupted; no data was lost; run the command again to continue";
       case IOException e -> oneLine(e);
       case StorageSystemException e -> oneLine(e);
       default ->

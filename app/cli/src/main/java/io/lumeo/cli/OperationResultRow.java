@@ -48,8 +48,7 @@ public record OperationResultRow(
               message,
               result.commands().isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE);
       case DRY_RUN -> of(result, "would", "would " + message, ExitCode.WOULD_CHANGE);
-      case UP_TO_DATE ->
-          of(result, "done", "already up to date", ExitCode.OK);
+      case UP_TO_DATE -> of(result, "done", "already up to date", ExitCode.OK);
       case REFUSED -> of(result, "refused", message, ExitCode.REFUSED);
       case SKIPPED -> of(result, "skipped", message, ExitCode.UNSUPPORTED);
       case FAILED ->
@@ -61,7 +60,9 @@ public record OperationResultRow(
     };
   }
 
-  private static OperationResultRow of(OperationResult result, String word, String message, ExitCode code) {
-    return new OperationResultRow(result.host(), result.object(), word, message, result.commands(), code.code());
+  private static OperationResultRow of(
+      OperationResult result, String word, String message, ExitCode code) {
+    return new OperationResultRow(
+        result.host(), result.object(), word, message, result.commands(), code.code());
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.cli;
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanView;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,9 @@ public final class PlanFormatter {
     var applied = results.stream().filter(result -> !result.plan().isEmpty()).toList();
     var summary = report.summary();
     var lines = new ArrayList<String>();
-    if (summary != null && !applied.isEmpty() && applied.stream().allMatch(PlanFormatter::isPlain)) {
+    if (summary != null
+        && !applied.isEmpty()
+        && applied.stream().allMatch(PlanFormatter::isPlain)) {
       lines.add(summary);
       applied.forEach(result -> warnings(result.plan().warnings()).forEach(lines::add));
     } else {
@@ -46,7 +48,7 @@ public final class PlanFormatter {
     for (var policy : report.idlePolicies()) {
       lines.add(
           ("policy '%s' no longer matches any volume on this system; pause or remove it if"
-              + " this is intended")
+                  + " this is intended")
               .formatted(policy));
     }
     for (var lost : report.deselections()) {

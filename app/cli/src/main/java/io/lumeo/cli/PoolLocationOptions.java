@@ -2,10 +2,10 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.local.EnvironmentVariables;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.PoolLocation;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.service.local.EnvironmentVariables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -52,7 +52,9 @@ public class PoolLocationOptions {
 
   /// The `--dir` option for suggested commands; empty if the default is used.
   public String directoryOption() {
-    return directory == null || isDefault ? "" : " --dir " + HumanFormat.shellQuote(directory.toString());
+    return directory == null || isDefault
+        ? ""
+        : " --dir " + HumanFormat.shellQuote(directory.toString());
   }
 
   /// Sets `--meta` from a positional parameter, unless that is null.
@@ -61,8 +63,7 @@ public class PoolLocationOptions {
   public void setMetadata(@Nullable Path file) throws StorageException {
     if (file != null) {
       if (fileOptions.metadata != null) {
-        throw new StorageException.InvalidArgument(
-            "specify either FILE or --meta, not both");
+        throw new StorageException.InvalidArgument("specify either FILE or --meta, not both");
       }
       fileOptions.metadata = file;
     }

@@ -44,7 +44,8 @@ public final class ProgressBar implements ProgressScope {
     }
     drawnLabel = what;
     drawnPercent = percent;
-    var label = what.length() > MAX_LABEL_LENGTH ? what.substring(0, MAX_LABEL_LENGTH - 1) + "…" : what;
+    var label =
+        what.length() > MAX_LABEL_LENGTH ? what.substring(0, MAX_LABEL_LENGTH - 1) + "…" : what;
     var filled = "#".repeat(percent * WIDTH / 100);
     out.printf("\r%s [%-" + WIDTH + "s] %3d %%", ResultPrinter.oneLine(label), filled, percent);
     out.flush();

@@ -152,7 +152,9 @@ public final class ResultPrinter {
     return switch (value) {
       case null -> "-";
       case Long bytes when name.endsWith("Bytes") ->
-          bytes < 1024 ? ByteSize.format(bytes) : "%s (%d)".formatted(ByteSize.format(bytes), bytes);
+          bytes < 1024
+              ? ByteSize.format(bytes)
+              : "%s (%d)".formatted(ByteSize.format(bytes), bytes);
       case Long seconds when name.endsWith("Seconds") -> seconds + " s";
       case Double ratio -> String.format(Locale.ROOT, "%.2f", ratio);
       case Boolean truth -> truth ? "yes" : "no";

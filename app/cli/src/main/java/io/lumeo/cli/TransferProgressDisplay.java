@@ -34,7 +34,8 @@ final class TransferProgressDisplay implements ProgressScope {
   }
 
   /// @param cancelled whether to stop
-  TransferProgressDisplay(PrintWriter out, Style style, BooleanSupplier cancelled, TimeSource time) {
+  TransferProgressDisplay(
+      PrintWriter out, Style style, BooleanSupplier cancelled, TimeSource time) {
     this.out = out;
     this.style = style;
     this.cancelled = cancelled;
@@ -96,7 +97,8 @@ final class TransferProgressDisplay implements ProgressScope {
     return seconds <= 0 || rate <= 0
         ? line
         : "%s, %s/s, %s left"
-            .formatted(line, HumanFormat.bytes(rate), left(Duration.ofSeconds((total - done) / rate)));
+            .formatted(
+                line, HumanFormat.bytes(rate), left(Duration.ofSeconds((total - done) / rate)));
   }
 
   /// `2 h 5 min`, `3 min`, `12 s`.

@@ -13,18 +13,22 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/// Lays out the `--help` output: top-level commands grouped by topic, and examples at the end. Stateless.
+/// Lays out the `--help` output: top-level commands grouped by topic, and examples at the end.
+/// Stateless.
 public final class UsageLayout {
   private static final String EXAMPLES_SECTION = "examples";
 
   private record Topic(String heading, String commands) {}
 
-  private static final List<Topic> TOPICS = List.of(
-      new Topic("Volumes", "up volume snapshot clone pool migration"),
-      new Topic("Protection", "policy retention bucket trash"),
-      new Topic("Monitoring", "doctor host alerts forecast report audit"),
-      new Topic("Cluster", "cluster client access-key"),
-      new Topic("Administration", "serve login config agent helper lvm grow trim tune plan state completion help"));
+  private static final List<Topic> TOPICS =
+      List.of(
+          new Topic("Volumes", "up volume snapshot clone pool migration"),
+          new Topic("Protection", "policy retention bucket trash"),
+          new Topic("Monitoring", "doctor host alerts forecast report audit"),
+          new Topic("Cluster", "cluster client access-key"),
+          new Topic(
+              "Administration",
+              "serve login config agent helper lvm grow trim tune plan state completion help"));
 
   private UsageLayout() {}
 
@@ -32,7 +36,11 @@ public final class UsageLayout {
   public static List<String> examples(CommandSpec command) {
     var prefix = command.qualifiedName(" ") + " ";
     try (var file = Objects.requireNonNull(UsageLayout.class.getResourceAsStream("examples.txt"))) {
-      return new String(file.readAllBytes(), StandardCharsets.UTF_8).lines().filter(line -> (line + " ").startsWith(prefix)).limit(2).toList();
+      return new String(file.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> (line + " ").startsWith(prefix))
+          .limit(2)
+          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -41,16 +49,29 @@ public final class UsageLayout {
   /// Adds `--help` to the root command and all its subcommands.
   static void applyTo(CommandLine root) {
     addHelp(root);
-    root.getCommandSpec().usageMessage().commandListHeading("").sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, UsageLayout::formatTopics);
+    root.getCommandSpec()
+        .usageMessage()
+        .commandListHeading("")
+        .sectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, UsageLayout::formatTopics);
   }
 
   private static void addHelp(CommandLine command) {
     var spec = command.getCommandSpec();
     // Picocli's standard help mixin would shift the parameters of command methods.
-    spec.addOption(OptionSpec.builder("-h", "--help").usageHelp(true).description("Show this help.").build());
+    spec.addOption(
+        OptionSpec.builder("-h", "--help").usageHelp(true).description("Show this help.").build());
     var sections = new ArrayList<>(spec.usageMessage().sectionKeys());
     sections.add(EXAMPLES_SECTION);
-    spec.usageMessage().optionListHeading("%nOptions:%n").parameterListHeading("%n").commandListHeading("%nCommands:%n").sortOptions(false).abbreviateSynopsis(true).sectionKeys(sections).sectionMap().put(EXAMPLES_SECTION, UsageLayout::formatExamples);
+    spec.usageMessage()
+        .optionListHeading("%nOptions:%n")
+        .parameterListHeading("%n")
+        .commandListHeading("%nCommands:%n")
+        .sortOptions(false)
+        .abbreviateSynopsis(true)
+        .sectionKeys(sections)
+        .sectionMap()
+        .put(EXAMPLES_SECTION, UsageLayout::formatExamples);
     command.getSubcommands().values().forEach(UsageLayout::addHelp);
   }
 
@@ -61,7 +82,8 @@ public final class UsageLayout {
       for (var name : topic.commands().split(" ", -1)) {
         var command = help.subcommands().get(name);
         if (command != null) {
-          text.append("  %-12s%s%n".formatted(name, command.commandSpec().usageMessage().description()[0]));
+          text.append(
+              "  %-12s%s%n".formatted(name, command.commandSpec().usageMessage().description()[0]));
         }
       }
     }
@@ -69,6 +91,7 @@ public final class UsageLayout {
   }
 
   private static String formatExamples(Help help) {
-    return examples(help.commandSpec()).stream().collect(Collectors.joining("\n  ", "\nExamples:\n  ", "\n"));
+    return examples(help.commandSpec()).stream()
+        .collect(Collectors.joining("\n  ", "\nExamples:\n  ", "\n"));
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.PrometheusRules;
 import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.PrometheusRules;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;

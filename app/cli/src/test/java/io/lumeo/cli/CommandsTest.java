@@ -7,8 +7,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.StateException;
-import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
@@ -370,7 +370,8 @@ class CommandsTest {
     String[] words = {
       "volume", "resize", "v", "--dir", directory.toString(), "--yes", "--", "-512M"
     };
-    assertThat(CommandLineFixture.run(null, words).out()).isEqualTo("volume 'v' resized to 1.5 GiB\n");
+    assertThat(CommandLineFixture.run(null, words).out())
+        .isEqualTo("volume 'v' resized to 1.5 GiB\n");
   }
 
   @Test
@@ -444,7 +445,9 @@ class CommandsTest {
 
     for (var how : List.of("--yes", "--dry-run")) {
       fails(
-          4, "'s' is not a snapshot of 'v'", lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
+          4,
+          "'s' is not a snapshot of 'v'",
+          lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
     }
   }
 
@@ -482,7 +485,10 @@ class CommandsTest {
     assertThat(scratch).isEmptyDirectory();
 
     fails(11, "already", lumeo.run("pool", "create", "-n"));
-    fails(2, "is smaller than one data block", empty.run("pool", "create", "--data-size", "1K", "-n"));
+    fails(
+        2,
+        "is smaller than one data block",
+        empty.run("pool", "create", "--data-size", "1K", "-n"));
     fails(
         2,
         "exceeds the auto-extend maximum of 1 MiB",
@@ -749,7 +755,7 @@ class CommandsTest {
 
   @Test
   void helpListsEveryExitCode() {
-var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out();
+    var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out();
 
     for (var code : ExitCode.values()) {
       assertThat(help)
@@ -773,7 +779,10 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
     assertThat(ok("volume", "set", "v", "--tag", "").out())
         .isEqualTo("volume 'v' has no tags and no quota\n");
     fails(2, "specify --tag", lumeo.run("volume", "set", "v"));
-    fails(3, "none does not exist on " + directory, lumeo.run("volume", "set", "none", "--quota", "1M"));
+    fails(
+        3,
+        "none does not exist on " + directory,
+        lumeo.run("volume", "set", "none", "--quota", "1M"));
   }
 
   @Test
@@ -837,7 +846,8 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
       var yaml = ok((command + " --output yaml").split(" ", -1)).out();
       var counted = "countedAt=[^,]*";
       var read = new Load(LoadSettings.builder().build()).loadFromString(yaml);
-      assertThat(CommandLineFixture.content(Json.writeString(read)).toString().replaceAll(counted, ""))
+      assertThat(
+              CommandLineFixture.content(Json.writeString(read)).toString().replaceAll(counted, ""))
           .as(command)
           .isEqualTo(json(words).toString().replaceAll(counted, ""));
     }
@@ -863,7 +873,8 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
         "$(complete -p lumeo | sed 's/.*-F \\([^ ]*\\) .*/\\1/')" lumeo "${COMP_WORDS[-1]}"
         printf '%s\n' "${COMPREPLY[@]}"
         """;
-    var reply = ExternalTool.named("bash").run("-c", press, "bash", script, line).expectSuccess().stdout();
+    var reply =
+        ExternalTool.named("bash").run("-c", press, "bash", script, line).expectSuccess().stdout();
     return reply.lines().map(String::strip).toList();
   }
 

@@ -268,7 +268,8 @@ class PoolCheckCommandTest {
         CliCommandRegistry.entries(
             ProcessEnvironment.real(), console, StopSignal.NEVER, AgentMonitoring.factory("1"));
 
-    assertThat(LumeoCommand.run(console, entries, "pool", "dump", "" + metadata.path())).isEqualTo(1);
+    assertThat(LumeoCommand.run(console, entries, "pool", "dump", "" + metadata.path()))
+        .isEqualTo(1);
     assertThat(err.toString()).contains("cannot write the output");
   }
 

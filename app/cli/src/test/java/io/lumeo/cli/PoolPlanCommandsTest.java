@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool.AutoExtendRule;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -38,7 +38,8 @@ class PoolPlanCommandsTest {
 
   @BeforeEach
   void make() throws IOException {
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
       volumes.createSnapshot("s", "v", Set.of(VolumeTags.MANAGED));
@@ -186,7 +187,8 @@ class PoolPlanCommandsTest {
     assertCommands(new Change.Trash(uuid("s"), Duration.ZERO), "", "");
   }
 
-  private void assertCommands(Change change, String command, String undo) throws StorageSystemException {
+  private void assertCommands(Change change, String command, String undo)
+      throws StorageSystemException {
     var step = plan(change).steps().getFirst();
     assertThat(String.join(" ", step.arguments())).isEqualTo(commandLine(command));
     assertThat(String.join(" ", step.undo())).isEqualTo(commandLine(undo));
@@ -199,7 +201,8 @@ class PoolPlanCommandsTest {
   @Test
   void whatIsPurgedIsPurgedByTheCommand() throws Exception {
     system.apply(
-        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.common.ProgressMonitor.none());
+        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)),
+        io.lumeo.common.ProgressMonitor.none());
     var trashed =
         system.inventory().volumes().stream()
             .filter(volume -> VolumeTags.trashedNameIn(volume.tags()).isPresent())

@@ -83,7 +83,8 @@ class ResultPrinterTest {
   @Test
   void programsReadFromJsonWhatWasThere() throws IOException {
     var text = new StringWriter();
-    new ResultPrinter(new PrintWriter(text), OutputFormat.JSON).show(new Attempt(HOSTILE, List.of()));
+    new ResultPrinter(new PrintWriter(text), OutputFormat.JSON)
+        .show(new Attempt(HOSTILE, List.of()));
     var tree = (Map<?, ?>) Json.read(text.toString().getBytes(StandardCharsets.UTF_8));
     assertThat(tree.get("name")).isEqualTo(HOSTILE);
   }

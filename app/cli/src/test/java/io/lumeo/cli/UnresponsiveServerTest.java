@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.RunningServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,12 +1,12 @@
 package io.lumeo.rest;
 
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
-import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.ProgressListener;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
@@ -25,10 +25,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// Limits concurrent requests per account, so that no account can starve another.
 ///
-/// A request holds one of its account's slots while a [worker][RestWorkerPool] computes the response and
-/// until the client has read it, which bounds both CPU and memory use. Further requests wait. At
-/// the route's deadline a request gets an error and is canceled, unless it is a [change that has
-/// started][PendingChangeResponse]. Thread-safe.
+/// A request holds one of its account's slots while a [worker][RestWorkerPool] computes the
+/// response and until the client has read it, which bounds both CPU and memory use. Further
+/// requests wait. At the route's deadline a request gets an error and is canceled, unless it is a
+/// [change that has started][PendingChangeResponse]. Thread-safe.
 final class AccountBulkheads {
   /// More than the six connections of a browser.
   static final int MAX_READS = 8;
@@ -51,17 +51,21 @@ final class AccountBulkheads {
     CHANGE
   }
 
-  private record SlotKey(CallerIdentity.AuthMethod via, String account, RequestClass requestClass) {}
+  private record SlotKey(
+      CallerIdentity.AuthMethod via, String account, RequestClass requestClass) {}
 
   /// Runs a read-only call on a worker.
   ///
   /// @throws HttpProblemException if the deadline passes while it waits for a slot or runs
-  ApiResponse runRead(ApiRoute route, RequestContext call, ServerExchange exchange) throws IOException {
+  ApiResponse runRead(ApiRoute route, RequestContext call, ServerExchange exchange)
+      throws IOException {
     long endNanos = System.nanoTime() + route.deadline().toNanos();
     var requestClass = route.method().equals("GET") ? RequestClass.READ : RequestClass.COMPUTATION;
     var release = acquireSlot(route, call.caller(), requestClass, exchange);
     var progress = new CancellableProgress(call.progress());
-    var task = RestWorkerPool.start(() -> EntityTag.respondWithTag(route, call.withProgress(progress)), release);
+    var task =
+        RestWorkerPool.start(
+            () -> EntityTag.respondWithTag(route, call.withProgress(progress)), release);
     try {
       return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
           .mapSource(AccountBulkheads::onWorker);
@@ -91,7 +95,11 @@ final class AccountBulkheads {
 
   /// Runs a change on a worker and waits for its response.
   ApiResponse runChange(
-      ApiRoute route, CallerIdentity caller, ServerExchange exchange, PendingChangeResponse pending, Callable<ApiResponse> change)
+      ApiRoute route,
+      CallerIdentity caller,
+      ServerExchange exchange,
+      PendingChangeResponse pending,
+      Callable<ApiResponse> change)
       throws IOException {
     var release = acquireSlot(route, caller, RequestClass.CHANGE, exchange);
     var finished = new CountDownLatch(1);
@@ -126,7 +134,8 @@ final class AccountBulkheads {
 
   /// Acquires a slot. It is released when the exchange is closed and the worker has run the
   /// returned callback.
-  private Runnable acquireSlot(ApiRoute route, CallerIdentity caller, RequestClass requestClass, ServerExchange exchange)
+  private Runnable acquireSlot(
+      ApiRoute route, CallerIdentity caller, RequestClass requestClass, ServerExchange exchange)
       throws IOException {
     var key = new SlotKey(caller.via(), caller.name(), requestClass);
     int limit =
@@ -141,7 +150,7 @@ final class AccountBulkheads {
         throw new HttpProblemException(
             ProblemCode.TOO_MANY,
             ("%s already has %d requests of this kind in progress; read their responses,"
-                + " then retry")
+                    + " then retry")
                 .formatted(caller.name(), limit),
             "Retry-After",
             "1");

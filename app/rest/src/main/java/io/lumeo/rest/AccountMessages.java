@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.ApiToken;
 import io.lumeo.accounts.oidc.OidcCallback;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -22,7 +22,8 @@ public final class AccountMessages {
     public LoginRequest {
       var ways = Stream.of(user != null && password != null, link != null, provider != null);
       if (ways.filter(isGiven -> isGiven).count() != 1) {
-        throw new IllegalArgumentException("specify exactly one of: user and password, link, or provider");
+        throw new IllegalArgumentException(
+            "specify exactly one of: user and password, link, or provider");
       }
     }
 
@@ -95,7 +96,7 @@ public final class AccountMessages {
   ///
   /// @param name identifies the client
   /// @param scopes the permitted path prefixes, without `/api/v1/`; empty for everything that the
-  ///     role allows
+  ///   role allows
   /// @param expiresAt null for no expiry
   public record TokenRequest(
       String name, UserRole role, List<String> scopes, @Nullable Instant expiresAt) {}

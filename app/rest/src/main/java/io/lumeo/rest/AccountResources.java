@@ -5,27 +5,27 @@ import static io.lumeo.http.BodyType.one;
 
 import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.LoginResult;
-import io.lumeo.accounts.UserSession;
 import io.lumeo.accounts.User;
+import io.lumeo.accounts.UserSession;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpProblemException;
-import io.lumeo.http.UserRole;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.rest.AccountMessages.LoginRequest;
-import io.lumeo.rest.AccountMessages.PasswordChangeRequest;
+import io.lumeo.rest.AccountMessages.LogoutResponse;
 import io.lumeo.rest.AccountMessages.OidcLoginRedirect;
 import io.lumeo.rest.AccountMessages.OidcProviderView;
-import io.lumeo.rest.AccountMessages.LogoutResponse;
+import io.lumeo.rest.AccountMessages.PasswordChangeRequest;
 import io.lumeo.rest.AccountMessages.SessionView;
 import io.lumeo.rest.AccountMessages.TokenRequest;
 import io.lumeo.rest.AccountMessages.TokenView;
-import io.lumeo.rest.AccountMessages.UserUpdateRequest;
 import io.lumeo.rest.AccountMessages.UserRequest;
+import io.lumeo.rest.AccountMessages.UserUpdateRequest;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
 import java.io.IOException;
 import java.net.URI;
@@ -60,7 +60,8 @@ record AccountResources(
   @Override
   public List<ApiRoute> routes() {
     return List.of(
-        ApiRoute.of("GET", SESSION, "returns the current session", this::session).produces(one(SessionView.class)),
+        ApiRoute.of("GET", SESSION, "returns the current session", this::session)
+            .produces(one(SessionView.class)),
         ApiRoute.of("POST", SESSION, "logs in", this::logIn)
             .permitAll()
             .consumes(one(LoginRequest.class))
@@ -75,7 +76,11 @@ record AccountResources(
             .readOnly()
             .permitAll()
             .produces(one(OidcLoginRedirect.class)),
-        ApiRoute.of("PUT", SESSION + "/password", "changes the caller's password", this::changeOwnPassword)
+        ApiRoute.of(
+                "PUT",
+                SESSION + "/password",
+                "changes the caller's password",
+                this::changeOwnPassword)
             .requireRole(UserRole.VIEWER)
             .consumes(one(PasswordChangeRequest.class)),
         ApiRoute.of("POST", "/api/v1/links", "creates a one-time login link", _ -> link())
@@ -88,15 +93,23 @@ record AccountResources(
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(one(UserRequest.class))
             .creates(one(User.class)),
-        ApiRoute.of("GET", USER, "returns a user", call -> ApiResponse.ok(accounts.user(call.pathParam("user"))))
+        ApiRoute.of(
+                "GET",
+                USER,
+                "returns a user",
+                call -> ApiResponse.ok(accounts.user(call.pathParam("user"))))
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(one(User.class)),
         ApiRoute.of(
-                "PUT", USER, "changes a user's role or password, or disables the user", this::changeUser)
+                "PUT",
+                USER,
+                "changes a user's role or password, or disables the user",
+                this::changeUser)
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(one(UserUpdateRequest.class))
             .produces(one(User.class)),
-        ApiRoute.of("DELETE", USER, "removes a user", this::removeUser).requireRole(UserRole.ADMINISTRATOR),
+        ApiRoute.of("DELETE", USER, "removes a user", this::removeUser)
+            .requireRole(UserRole.ADMINISTRATOR),
         ApiRoute.of("GET", TOKENS, "lists the API tokens", _ -> ApiResponse.ok(tokens()))
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(many(TokenView.class)),
@@ -113,7 +126,9 @@ record AccountResources(
   private ApiResponse session(RequestContext call) throws IOException {
     var caller = call.caller();
     var session =
-        cookieSecret(call).filter(_ -> caller.via() == CallerIdentity.AuthMethod.SESSION).flatMap(accounts::session);
+        cookieSecret(call)
+            .filter(_ -> caller.via() == CallerIdentity.AuthMethod.SESSION)
+            .flatMap(accounts::session);
     return ApiResponse.ok(
         session.isPresent()
             ? view(session.get())
@@ -130,7 +145,9 @@ record AccountResources(
     return switch (attempt(request, call)) {
       case LoginResult.Success(var session, var secret) ->
           ApiResponse.ok(view(session))
-              .withHeader("Set-Cookie", cookie(call).setCookieHeader(secret, AccountService.SESSION_LIFETIME))
+              .withHeader(
+                  "Set-Cookie",
+                  cookie(call).setCookieHeader(secret, AccountService.SESSION_LIFETIME))
               .withRecordable(new AuditedSession(session.user(), session.role()));
       case LoginResult.InvalidCredentials() ->
           throw new HttpProblemException(
@@ -139,7 +156,8 @@ record AccountResources(
                   ? "user '%s' does not exist, or the password is wrong".formatted(request.user())
                   : "the link was already used or is older than ten minutes; until a"
                       + " user has a password, the server prints a new link at startup");
-      case LoginResult.AccessDenied(var reason) -> throw new HttpProblemException(ProblemCode.UNAUTHORIZED, reason);
+      case LoginResult.AccessDenied(var reason) ->
+          throw new HttpProblemException(ProblemCode.UNAUTHORIZED, reason);
       case LoginResult.RateLimited(var pause) ->
           throw new HttpProblemException(
               ProblemCode.TOO_MANY,
@@ -189,13 +207,15 @@ record AccountResources(
   private ApiResponse logOut(RequestContext call) throws IOException {
     var secret = cookieSecret(call);
     secret.ifPresent(accounts::logOut);
-    var providerLogoutUri = secret.isPresent() ? providerLogoutUri(secret.get(), call) : Optional.<URI>empty();
+    var providerLogoutUri =
+        secret.isPresent() ? providerLogoutUri(secret.get(), call) : Optional.<URI>empty();
     return ApiResponse.ok(new LogoutResponse(providerLogoutUri.map(URI::toString).orElse(null)))
         .withHeader("Set-Cookie", cookie(call).setCookieHeader("", Duration.ZERO));
   }
 
   /// Without a provider logout, the browser's next user would be logged in silently.
-  private Optional<URI> providerLogoutUri(String secret, RequestContext call) throws StorageException {
+  private Optional<URI> providerLogoutUri(String secret, RequestContext call)
+      throws StorageException {
     return provider != null && isOidcUser(call.caller())
         ? provider.logoutUri(secret, call)
         : Optional.empty();
@@ -215,8 +235,7 @@ record AccountResources(
   /// to fewer places.
   private SessionCookie cookie(RequestContext call) {
     var isProxyTls = call.headers().find("X-Forwarded-Proto").equals(Optional.of("https"));
-    return SessionCookie.of(
-        call.headers().find("Host").orElse(""), isEncrypted || isProxyTls);
+    return SessionCookie.of(call.headers().find("Host").orElse(""), isEncrypted || isProxyTls);
   }
 
   // Users
@@ -260,7 +279,8 @@ record AccountResources(
   }
 
   private static boolean isUser(CallerIdentity caller) {
-    return caller.via() == CallerIdentity.AuthMethod.SESSION && !caller.name().equals(AccountService.OWNER);
+    return caller.via() == CallerIdentity.AuthMethod.SESSION
+        && !caller.name().equals(AccountService.OWNER);
   }
 
   private ApiResponse removeUser(RequestContext call) throws IOException {

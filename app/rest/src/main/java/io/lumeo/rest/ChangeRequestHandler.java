@@ -4,13 +4,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.http.UserRole;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,8 @@ final class ChangeRequestHandler {
 
   /// Runs a change on a worker, within the route's deadline. Logins have their own limits, and
   /// logouts are never blocked.
-  ApiResponse handle(ApiRoute route, RequestContext call, HttpServerRequest request) throws IOException {
+  ApiResponse handle(ApiRoute route, RequestContext call, HttpServerRequest request)
+      throws IOException {
     new RequestAuditTracker(auditor, route, request, call.caller()).admit();
     if (route.role() == null || RouteAuditVerb.of(route).equals(RequestAuditEvent.LOGOUT)) {
       return runIdempotent(route, call, request, StartGate.ALWAYS);
@@ -78,7 +79,8 @@ final class ChangeRequestHandler {
 
   /// Authorizes and records an [audited read][ApiRoute#audited] like a change, before any data is
   /// sent.
-  ApiResponse auditedRead(ApiRoute route, RequestContext call, HttpServerRequest request) throws IOException {
+  ApiResponse auditedRead(ApiRoute route, RequestContext call, HttpServerRequest request)
+      throws IOException {
     var audit = new RequestAuditTracker(auditor, route, request, call.caller());
     audit.admit();
     try {
@@ -92,7 +94,9 @@ final class ChangeRequestHandler {
     }
   }
 
-  private ApiResponse runIdempotent(ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start) throws IOException {
+  private ApiResponse runIdempotent(
+      ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
+      throws IOException {
     var key = call.headers().find("Idempotency-Key");
     if (key.isEmpty() || route.role() == null) {
       return runOrStartTask(route, call, request, start);
@@ -118,7 +122,8 @@ final class ChangeRequestHandler {
   }
 
   /// Runs the change as a task if the caller prefers an asynchronous response.
-  private ApiResponse runOrStartTask(ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
+  private ApiResponse runOrStartTask(
+      ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
       throws IOException {
     var prefersAsync = request.header("Prefer").contains("respond-async") && route.role() != null;
     if (tasks == null || !prefersAsync) {
@@ -134,7 +139,8 @@ final class ChangeRequestHandler {
             RouteAuditVerb.of(route),
             object,
             progress -> {
-              var response = runSerialized(route, call.withProgress(progress), request, StartGate.ALWAYS);
+              var response =
+                  runSerialized(route, call.withProgress(progress), request, StartGate.ALWAYS);
               // Tasks are visible to all users.
               return route.role() == UserRole.ADMINISTRATOR ? null : response.recordableTree();
             });
@@ -143,7 +149,8 @@ final class ChangeRequestHandler {
 
   /// Field updates are serialized per object, or two could both match the same version. Other
   /// changes may take long, and wait only if they name a version.
-  private ApiResponse runSerialized(ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
+  private ApiResponse runSerialized(
+      ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
       throws IOException {
     if (call.headers().find("If-Match").isEmpty() && !route.isUpdate()) {
       return runAudited(route, call, request, start);
@@ -161,7 +168,8 @@ final class ChangeRequestHandler {
 
   /// The object's lock key, independent of path encoding and of whether the path uses a name or a
   /// UUID.
-  private Object identity(ApiRoute route, HttpServerRequest request, CallerIdentity caller) throws IOException {
+  private Object identity(ApiRoute route, HttpServerRequest request, CallerIdentity caller)
+      throws IOException {
     return route.isStorageChange()
             && Json.at(readResource(route, request, caller).tree(), "uuid") instanceof String uuid
         ? uuid
@@ -178,7 +186,9 @@ final class ChangeRequestHandler {
     }
   }
 
-  private ApiResponse runAudited(ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start) throws IOException {
+  private ApiResponse runAudited(
+      ApiRoute route, RequestContext call, HttpServerRequest request, StartGate start)
+      throws IOException {
     var match = call.headers().find("If-Match");
     var audit = new RequestAuditTracker(auditor, route, request, call.caller());
     try {
@@ -198,7 +208,8 @@ final class ChangeRequestHandler {
       }
       audit.recordIntent(before.tree());
       var response = route.handle(call);
-      audit.recordSuccess(response, before.tree(), readResource(route, request, call.caller()).tree());
+      audit.recordSuccess(
+          response, before.tree(), readResource(route, request, call.caller()).tree());
       return response;
     } catch (IOException | RuntimeException e) {
       audit.recordFailure(e, call.isRecorded().get());
@@ -206,12 +217,12 @@ final class ChangeRequestHandler {
     }
   }
 
-  private static void requireVersion(String match, ResourceState now, HttpServerRequest request) throws HttpProblemException {
+  private static void requireVersion(String match, ResourceState now, HttpServerRequest request)
+      throws HttpProblemException {
     if (now.tag().isEmpty() || !EntityTag.matches(match, now.tag().get())) {
       throw new HttpProblemException(
           ProblemCode.CHANGED,
-          "%s has changed since you read it; reload it and try again"
-              .formatted(request.rawPath()));
+          "%s has changed since you read it; reload it and try again".formatted(request.rawPath()));
     }
   }
 
@@ -227,7 +238,8 @@ final class ChangeRequestHandler {
 
   /// Reads the object of a change, if it has one. A failure is ignored here: the change itself will
   /// report it.
-  private ResourceState readResource(ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
+  private ResourceState readResource(
+      ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
     try {
       var get =
           route.hasObject()

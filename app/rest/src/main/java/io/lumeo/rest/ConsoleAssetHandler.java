@@ -78,11 +78,14 @@ final class ConsoleAssetHandler {
     return read("index.html")
         .map(body -> file("index.html", body))
         .orElseGet(() ->
-            withSecurityHeaders(ApiResponse.of(404, type("html"), NOT_BUILT.getBytes(StandardCharsets.UTF_8))));
+            withSecurityHeaders(
+                ApiResponse.of(404, type("html"), NOT_BUILT.getBytes(StandardCharsets.UTF_8))));
   }
 
   private static ApiResponse file(String name, byte[] body) {
-    var response = withSecurityHeaders(ApiResponse.of(200, type(name.substring(name.lastIndexOf('.') + 1)), body));
+    var response =
+        withSecurityHeaders(
+            ApiResponse.of(200, type(name.substring(name.lastIndexOf('.') + 1)), body));
     return response.withHeader(
         "Cache-Control",
         name.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache");

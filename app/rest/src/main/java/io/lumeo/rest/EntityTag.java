@@ -3,9 +3,9 @@ package io.lumeo.rest;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -21,8 +21,12 @@ final class EntityTag {
   /// Runs a read-only call, and adds an ETag if the response is a single object.
   static ApiResponse respondWithTag(ApiRoute route, RequestContext call) throws IOException {
     var response = route.handle(call);
-    return route.responseBody() instanceof BodyType.JsonObject && !route.isMutating() && response.status() == 200
-        ? of(route, response.recordableTree()).map(tag -> response.withHeader("ETag", tag)).orElse(response)
+    return route.responseBody() instanceof BodyType.JsonObject
+            && !route.isMutating()
+            && response.status() == 200
+        ? of(route, response.recordableTree())
+            .map(tag -> response.withHeader("ETag", tag))
+            .orElse(response)
         : response;
   }
 

@@ -63,7 +63,8 @@ final class IdempotencyCache {
   ///
   /// @param owner the caller; keys are scoped to it
   /// @param request the method, path and body, or a hash of them
-  ApiResponse executeOnce(String key, String owner, String request, IdempotentOperation change) throws IOException {
+  ApiResponse executeOnce(String key, String owner, String request, IdempotentOperation change)
+      throws IOException {
     if (key.isBlank() || key.length() > MAX_KEY_LENGTH) {
       throw new StorageException.InvalidArgument(
           "Idempotency-Key must have 1 to %d characters".formatted(MAX_KEY_LENGTH));
@@ -115,7 +116,8 @@ final class IdempotencyCache {
   }
 
   private void store(String id, ApiResponse response) {
-    var body = response.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
+    var body =
+        response.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
     var headers = new TreeMap<>(response.headers());
     headers.remove("Set-Cookie"); // which is a secret
     database.write(handle ->

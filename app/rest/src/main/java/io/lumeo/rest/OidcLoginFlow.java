@@ -4,14 +4,14 @@ import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.ExternalIdentity;
 import io.lumeo.accounts.GroupRoleMapping;
 import io.lumeo.accounts.LoginResult;
-import io.lumeo.accounts.oidc.OidcLoginAttempt;
-import io.lumeo.accounts.oidc.OidcIdentity;
+import io.lumeo.accounts.oidc.OidcCallback;
 import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.accounts.oidc.OidcException;
-import io.lumeo.accounts.oidc.OidcCallback;
+import io.lumeo.accounts.oidc.OidcIdentity;
+import io.lumeo.accounts.oidc.OidcLoginAttempt;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.RequestContext;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -88,7 +88,8 @@ final class OidcLoginFlow {
   /// Completes a login after the callback.
   ///
   /// @param secret the secret from the browser's cookie, if any
-  LoginResult logIn(AccountService accounts, OidcCallback reply, Optional<String> secret, RequestContext call)
+  LoginResult logIn(
+      AccountService accounts, OidcCallback reply, Optional<String> secret, RequestContext call)
       throws IOException {
     var token = new AtomicReference<String>();
     var logIn =
@@ -161,7 +162,8 @@ final class OidcLoginFlow {
   private static HttpProblemException problem(OidcException failure) {
     var message = String.valueOf(failure.getMessage());
     return switch (failure) {
-      case OidcException.LoginRejectedException _ -> new HttpProblemException(ProblemCode.UNAUTHORIZED, message);
+      case OidcException.LoginRejectedException _ ->
+          new HttpProblemException(ProblemCode.UNAUTHORIZED, message);
       case OidcException.ProviderUnavailableException _ ->
           new HttpProblemException(
               ProblemCode.PROVIDER_UNAVAILABLE,

@@ -59,13 +59,15 @@ public final class Paginator {
   ///
   /// @throws IOException if the limit or key is invalid
   /// @throws StorageSystemException if the items cannot be read
-  public static <T> ApiResponse read(RequestContext call, Function<T, String> key, PageReader<T> reader)
+  public static <T> ApiResponse read(
+      RequestContext call, Function<T, String> key, PageReader<T> reader)
       throws IOException, StorageSystemException {
     int limit = Math.min(limit(call), MAX_PAGE_SIZE);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }
 
-  private static <T> ApiResponse of(RequestContext call, List<T> rest, Function<T, String> key, int limit) {
+  private static <T> ApiResponse of(
+      RequestContext call, List<T> rest, Function<T, String> key, int limit) {
     if (rest.size() <= limit) {
       return ApiResponse.ok(rest);
     }
@@ -75,7 +77,8 @@ public final class Paginator {
 
   /// Filters items by query parameters: `state=running,failed` matches either value, and `origin=`
   /// a missing one. A list field such as `tags` matches if any element does.
-  public static <T extends Record> List<T> filter(RequestContext call, List<T> items, String... fields) {
+  public static <T extends Record> List<T> filter(
+      RequestContext call, List<T> items, String... fields) {
     var wanted = new TreeMap<String, List<String>>();
     for (var field : fields) {
       call.query(field).ifPresent(text -> wanted.put(field, List.of(text.split(",", -1))));

@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.ProgressListener;
-import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -117,7 +117,7 @@ final class PendingChangeResponse implements ProgressListener {
     return new HttpProblemException(
         ProblemCode.STILL_RUNNING,
         ("%s %s is still running after %d s; check the audit log for its outcome, or repeat"
-            + " it with the same Idempotency-Key")
+                + " it with the same Idempotency-Key")
             .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 }

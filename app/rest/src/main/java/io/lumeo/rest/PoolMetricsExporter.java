@@ -87,7 +87,8 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
         all.gauge("connections", "NBD clients that use the export.", ExportView::connectionCount));
     // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
     var active =
-        exports.stream().filter(one -> one.connectionCount() > 0 || !one.io().equals(IoCountersView.NONE));
+        exports.stream()
+            .filter(one -> one.connectionCount() > 0 || !one.io().equals(IoCountersView.NONE));
     var used = new MetricFamilyBuilder<>("export", active.toList(), labels);
     write(
         out,

@@ -2,11 +2,11 @@ package io.lumeo.rest;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.audit.FieldDiff;
 import java.io.IOException;
@@ -35,7 +35,8 @@ final class RequestAuditTracker {
   /// Set once the intent is recorded.
   private RequestAuditor.@Nullable OutcomeRecorder outcomeRecorder;
 
-  RequestAuditTracker(RequestAuditor auditor, ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
+  RequestAuditTracker(
+      RequestAuditor auditor, ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
     this.auditor = auditor;
     this.route = route;
     this.request = request;
@@ -44,7 +45,8 @@ final class RequestAuditTracker {
 
   /// The path of a request's target, such as `volumes/db`.
   static String object(ApiRoute route, HttpServerRequest request) {
-    var path = RouteAuditVerb.isAction(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
+    var path =
+        RouteAuditVerb.isAction(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
     var name = path.substring(path.startsWith(API) ? API.length() : 1);
     return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
@@ -79,7 +81,8 @@ final class RequestAuditTracker {
   ///
   /// @param before the object as it was, or null
   /// @param after the object now; null if it is gone, new or renamed: then the response has it
-  void recordSuccess(ApiResponse response, @Nullable Object before, @Nullable Object after) throws IOException {
+  void recordSuccess(ApiResponse response, @Nullable Object before, @Nullable Object after)
+      throws IOException {
     var old = isCreation() ? null : before;
     var now = after == null && !route.method().equals("DELETE") ? response.recordableTree() : after;
     var difference = FieldDiff.of(old, now);
@@ -116,7 +119,8 @@ final class RequestAuditTracker {
     if (isNoise && outcomeRecorder == null) {
       return;
     }
-    var outcome = status < 500 ? RequestAuditEvent.Outcome.REFUSED : RequestAuditEvent.Outcome.FAILED;
+    var outcome =
+        status < 500 ? RequestAuditEvent.Outcome.REFUSED : RequestAuditEvent.Outcome.FAILED;
     if (isRecorded) {
       auditor.count(event(outcome, problem.detail()));
     } else {
@@ -155,7 +159,15 @@ final class RequestAuditTracker {
   private RequestAuditEvent event(RequestAuditEvent.Outcome outcome, String problem) {
     var duration = Duration.ofNanos(System.nanoTime() - begunNanos);
     return new RequestAuditEvent(
-        caller, RouteAuditVerb.of(route), target(""), "", Map.of(), Map.of(), outcome, problem, duration);
+        caller,
+        RouteAuditVerb.of(route),
+        target(""),
+        "",
+        Map.of(),
+        Map.of(),
+        outcome,
+        problem,
+        duration);
   }
 
   private void record(RequestAuditEvent event) {

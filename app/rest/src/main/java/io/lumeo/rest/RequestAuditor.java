@@ -23,7 +23,8 @@ public interface RequestAuditor {
   ///
   /// @param targets the paths of the affected objects, and the UUID if there is one
   /// @throws IOException if the intent cannot be written; the change is then not applied
-  default OutcomeRecorder begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
+  default OutcomeRecorder begin(CallerIdentity caller, String verb, List<String> targets)
+      throws IOException {
     return events -> {
       for (var event : events) {
         record(event);

@@ -1,11 +1,11 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.AccountService;
-import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.CallerIdentity.AuthMethod;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.client.OwnerToken;
@@ -28,7 +28,8 @@ record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountS
   static final String CSRF = "X-CSRF-Token";
 
   RequestAuthenticator authenticator() {
-    return new RequestAuthenticator(List.of(this::byToken, this::bySession), RestAuthenticator::unauthorized);
+    return new RequestAuthenticator(
+        List.of(this::byToken, this::bySession), RestAuthenticator::unauthorized);
   }
 
   /// Rejects a foreign host name or a cross-site request.
@@ -37,13 +38,14 @@ record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountS
       throw new HttpProblemException(
           ProblemCode.FOREIGN_HOST,
           ("host '%s' is not allowed; use localhost or 127.0.0.1, or add the name to the"
-              + " configuration")
+                  + " configuration")
               .formatted(request.authority()));
     }
     var origin = request.headers().find("Origin").map(text -> text.replaceFirst("^https?://", ""));
     if (request.isMutating() && origin.isPresent() && !origin.get().equals(request.authority())) {
       throw new HttpProblemException(
-          ProblemCode.DENIED, "cross-origin changes from '%s' are not allowed".formatted(origin.get()));
+          ProblemCode.DENIED,
+          "cross-origin changes from '%s' are not allowed".formatted(origin.get()));
     }
   }
 
@@ -51,7 +53,8 @@ record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountS
     var authorization = request.header("Authorization");
     if (token.matches(authorization)) {
       return Optional.of(
-          new CallerIdentity(AccountService.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
+          new CallerIdentity(
+              AccountService.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
     }
     if (accounts == null || !authorization.startsWith("Bearer ")) {
       return Optional.empty();
@@ -59,11 +62,13 @@ record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountS
     return accounts
         .token(authorization.substring("Bearer ".length()))
         .map(known ->
-            new CallerIdentity(known.name(), known.role(), AuthMethod.TOKEN, request.address(), known.scopes()));
+            new CallerIdentity(
+                known.name(), known.role(), AuthMethod.TOKEN, request.address(), known.scopes()));
   }
 
   /// A request with an invalid token does not fall back to its cookie.
-  private Optional<CallerIdentity> bySession(HttpServerRequest request) throws HttpProblemException {
+  private Optional<CallerIdentity> bySession(HttpServerRequest request)
+      throws HttpProblemException {
     var cookie = SessionCookie.of(request.authority(), false);
     var secret = request.headers().find("Cookie").flatMap(cookie::secretFrom);
     if (accounts == null
@@ -72,14 +77,16 @@ record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountS
       return Optional.empty();
     }
     var session = accounts.session(secret.get()).orElseThrow(RestAuthenticator::unauthorized);
-    if (request.isMutating() && !constantTimeEquals(session.csrf(), request.headers().find(CSRF).orElse(""))) {
+    if (request.isMutating()
+        && !constantTimeEquals(session.csrf(), request.headers().find(CSRF).orElse(""))) {
       throw new HttpProblemException(
           ProblemCode.DENIED,
           ("missing or invalid '%s' header; send the value from GET /api/v1/session, or"
-              + " reload the page")
+                  + " reload the page")
               .formatted(CSRF));
     }
-    return Optional.of(new CallerIdentity(session.user(), session.role(), AuthMethod.SESSION, request.address()));
+    return Optional.of(
+        new CallerIdentity(session.user(), session.role(), AuthMethod.SESSION, request.address()));
   }
 
   private static boolean constantTimeEquals(String secret, String presented) {

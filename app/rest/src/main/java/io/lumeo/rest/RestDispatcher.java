@@ -2,13 +2,13 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
-import io.lumeo.http.BodyType;
 import io.lumeo.http.SlowRequestLog;
 import io.lumeo.service.client.OwnerToken;
 import java.io.IOException;
@@ -64,12 +64,15 @@ record RestDispatcher(
       request.body().applyUnauthenticatedLimit();
     }
     var caller =
-        isOpen ? CallerIdentity.anonymous(request.address()) : credentials.authenticator().authenticate(request);
+        isOpen
+            ? CallerIdentity.anonymous(request.address())
+            : credentials.authenticator().authenticate(request);
     var match = found.isPresent() ? found.get() : router.resolve(request);
     return resource(request, match.route(), match.call(request, caller));
   }
 
-  private ApiResponse resource(HttpServerRequest request, ApiRoute route, RequestContext call) throws IOException {
+  private ApiResponse resource(HttpServerRequest request, ApiRoute route, RequestContext call)
+      throws IOException {
     if (route.isMutating() && !isDryRun(route, call)) {
       return changes.handle(route, call, request);
     }
@@ -82,12 +85,15 @@ record RestDispatcher(
     }
     ReauthorizingOutputStream.AccessCheck guard =
         () -> route.authorize(credentials.authenticator().authenticate(request), request.rawPath());
-    return response.mapSource(source -> out -> source.writeTo(new ReauthorizingOutputStream(out, guard)));
+    return response.mapSource(
+        source -> out -> source.writeTo(new ReauthorizingOutputStream(out, guard)));
   }
 
   /// Public responses are small and ready, and events are shared: neither needs a slot.
-  private ApiResponse read(HttpServerRequest request, ApiRoute route, RequestContext call) throws IOException {
-    if (route.role() == null || route.responseBody().equals(new BodyType.RawBody(ServerEventBus.MEDIA_TYPE))) {
+  private ApiResponse read(HttpServerRequest request, ApiRoute route, RequestContext call)
+      throws IOException {
+    if (route.role() == null
+        || route.responseBody().equals(new BodyType.RawBody(ServerEventBus.MEDIA_TYPE))) {
       return EntityTag.respondWithTag(route, call);
     }
     if (request.isMutating()) {

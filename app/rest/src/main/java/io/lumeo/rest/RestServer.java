@@ -5,12 +5,12 @@ import io.lumeo.accounts.GroupRoleMapping;
 import io.lumeo.accounts.oidc.OidcClient;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.TlsCertificateFiles;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
+import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.OwnerToken;
 import io.lumeo.state.StateDatabase;
@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
 /// Serves the REST API and the console over HTTP.
 ///
 /// The [HttpServer] passes each request to the [RestDispatcher], where the
-/// [io.lumeo.http.RequestAuthenticator] identifies the caller and the [RequestRouter] selects the route. Changes
-/// run through [ChangeRequestHandler], and other requests through [AccountBulkheads].
+/// [io.lumeo.http.RequestAuthenticator] identifies the caller and the [RequestRouter] selects the
+/// route. Changes run through [ChangeRequestHandler], and other requests through
+/// [AccountBulkheads].
 public final class RestServer implements AutoCloseable {
 
   private final ServerEventBus events;
@@ -74,7 +75,9 @@ public final class RestServer implements AutoCloseable {
   }
 
   private InetSocketAddress listen(
-      InetSocketAddress wanted, @Nullable TlsCertificateFiles certificates, RestDispatcher dispatcher)
+      InetSocketAddress wanted,
+      @Nullable TlsCertificateFiles certificates,
+      RestDispatcher dispatcher)
       throws IOException {
     try {
       return server.listen(wanted, certificates, dispatcher);

@@ -63,7 +63,8 @@ public final class ServerEventBus implements AutoCloseable {
     var data = Json.writeString(object); // needs no escaping: it has no line breaks
     synchronized (this) {
       published++;
-      buffer.addLast(new Event(published, encode(published, JsonRecordMapper.enumName(type), data)));
+      buffer.addLast(
+          new Event(published, encode(published, JsonRecordMapper.enumName(type), data)));
       if (buffer.size() > BUFFER_SIZE) {
         buffer.removeFirst();
       }
@@ -105,7 +106,9 @@ public final class ServerEventBus implements AutoCloseable {
   private void follow(long lastSeen, OutputStream out) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + MAX_STREAM_DURATION.toNanos();
     long last = lastSeen;
-    for (var next = awaitEventsAfter(last); next != null && System.nanoTime() < endNanos; next = awaitEventsAfter(last)) {
+    for (var next = awaitEventsAfter(last);
+        next != null && System.nanoTime() < endNanos;
+        next = awaitEventsAfter(last)) {
       if (next.isEmpty()) {
         out.write(":\n\n".getBytes(UTF_8));
       } else if (next.getFirst().number() > last + 1) {
@@ -120,14 +123,18 @@ public final class ServerEventBus implements AutoCloseable {
   }
 
   /// The events after `number`, waiting a heartbeat at most for one; null once this is closed.
-  private synchronized @Nullable List<Event> awaitEventsAfter(long number) throws InterruptedException {
+  private synchronized @Nullable List<Event> awaitEventsAfter(long number)
+      throws InterruptedException {
     long endNanos = System.nanoTime() + HEARTBEAT.toNanos();
     while (published == number && !isClosed && System.nanoTime() < endNanos) {
       TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
     }
     return isClosed
         ? null
-        : buffer.reversed().stream().takeWhile(event -> event.number() > number).toList().reversed();
+        : buffer.reversed().stream()
+            .takeWhile(event -> event.number() > number)
+            .toList()
+            .reversed();
   }
 
   /// The number of the latest event.

@@ -6,12 +6,12 @@ import static io.lumeo.http.BodyType.other;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.OpenApiGenerator;
-import io.lumeo.http.UserRole;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.SlowRequestLog;
+import io.lumeo.http.UserRole;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.HealthView;
@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class ServerResources implements ResourceGroup {
   private static final String DESCRIPTION =
       """
-      The Lumeo storage management API. Long operations (delete, trim, rollback, space usage) stream their progress as JSON lines if the request accepts application/x-ndjson, or run as a task with 'Prefer: respond-async'. A change with an Idempotency-Key is applied at most once, and one with If-Match only if the ETag matches. A change that exceeds its deadline returns 504 and keeps running.""";
+      The Lumeo storage management API. Long operations (delete, trim, rollback, space usage) stream their progress as JSON lines if the request accepts application/x-ndjson, or run as a task with 'Prefer: respond-async'. A change with an Idempotency-Key is applied at most once, and one with If-Match only if the ETag matches. A change that exceeds its deadline returns 504 and keeps running.\
+      """;
 
   private static final Map<String, String> TOKEN =
       Map.of(
@@ -79,7 +80,11 @@ final class ServerResources implements ResourceGroup {
   @Override
   public List<ApiRoute> routes() {
     return List.of(
-        ApiRoute.of("GET", "/health", "reports whether the pool accepts writes", _ -> ApiResponse.ok(health()))
+        ApiRoute.of(
+                "GET",
+                "/health",
+                "reports whether the pool accepts writes",
+                _ -> ApiResponse.ok(health()))
             .permitAll()
             .produces(one(HealthView.class)),
         ApiRoute.of("GET", "/health/live", "checks liveness", _ -> live())
@@ -99,7 +104,8 @@ final class ServerResources implements ResourceGroup {
             .produces(other(FlightRecordingHandler.MEDIA_TYPE)),
         ApiRoute.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
             .produces(other("text/plain")),
-        ApiRoute.of("GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
+        ApiRoute.of(
+                "GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
             .produces(other("application/json")),
         ApiRoute.of("GET", "/api/v1/events", "streams changes as server-sent events", this::events)
             .produces(other(ServerEventBus.MEDIA_TYPE)),
@@ -139,7 +145,8 @@ final class ServerResources implements ResourceGroup {
   }
 
   private ApiResponse metrics() throws IOException {
-    var own = pool == null ? ApiResponse.BodyWriter.EMPTY : new PoolMetricsExporter(pool, version).page();
+    var own =
+        pool == null ? ApiResponse.BodyWriter.EMPTY : new PoolMetricsExporter(pool, version).page();
     return ApiResponse.streaming(
         PoolMetricsExporter.MEDIA_TYPE,
         out -> {

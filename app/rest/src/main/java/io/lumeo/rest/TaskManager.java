@@ -201,7 +201,8 @@ public final class TaskManager implements AutoCloseable {
     }
     if (task == null || task.view.state() != TaskView.State.RUNNING) {
       throw new StorageException.Unsupported(
-          "task '%s' has already ended: %s".formatted(id, JsonRecordMapper.enumName(task(id).state())));
+          "task '%s' has already ended: %s"
+              .formatted(id, JsonRecordMapper.enumName(task(id).state())));
     }
     task.isStopped = true;
   }
@@ -242,7 +243,8 @@ public final class TaskManager implements AutoCloseable {
         end(TaskView.State.DONE, null, result);
       } catch (IOException e) {
         var isCancelled =
-            e instanceof InterruptedIOException || e.getCause() instanceof StorageSystemException.Cancelled;
+            e instanceof InterruptedIOException
+                || e.getCause() instanceof StorageSystemException.Cancelled;
         end(
             isCancelled ? TaskView.State.CANCELLED : TaskView.State.FAILED,
             ErrorResponse.of(e),

@@ -4,8 +4,8 @@ import static io.lumeo.http.BodyType.many;
 import static io.lumeo.http.BodyType.one;
 
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -22,13 +22,18 @@ record TaskResources(TaskManager tasks) implements ResourceGroup {
             .paged()
             .filterableBy(FILTER_FIELDS)
             .produces(many(TaskView.class)),
-        ApiRoute.of("GET", TASKS + "/{task}", "returns a task", this::task).produces(one(TaskView.class)),
-        ApiRoute.of("DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
+        ApiRoute.of("GET", TASKS + "/{task}", "returns a task", this::task)
+            .produces(one(TaskView.class)),
+        ApiRoute.of(
+            "DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
   }
 
   private ApiResponse list(RequestContext call) throws IOException {
     return Paginator.of(
-        call, Paginator.filter(call, tasks.list(), FILTER_FIELDS), TaskView::id, Comparator.reverseOrder());
+        call,
+        Paginator.filter(call, tasks.list(), FILTER_FIELDS),
+        TaskView::id,
+        Comparator.reverseOrder());
   }
 
   private ApiResponse task(RequestContext call) throws IOException {

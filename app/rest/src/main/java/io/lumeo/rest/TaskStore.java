@@ -65,7 +65,8 @@ final class TaskStore {
 
   private static TaskView view(String json) {
     try {
-      return JsonRecordMapper.fromTree(Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
+      return JsonRecordMapper.fromTree(
+          Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
     } catch (InvalidJsonException e) {
       throw new IllegalStateException("the state database contains an unreadable task", e);
     }

@@ -42,7 +42,8 @@ public record TaskView(
         result);
   }
 
-  TaskView withOutcome(State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
+  TaskView withOutcome(
+      State end, Instant at, @Nullable ErrorResponse error, @Nullable Object value) {
     return new TaskView(
         id, title, verb, object, end, done, total, startedAt, at, by, plan, error, value);
   }

@@ -110,10 +110,13 @@ class AccountResourcesTest {
     var change =
         new Change.CreateVolume(
             api.volumes.pool().uuid(), "v", 4096, new TreeSet<>(), null, null, file.toString());
-    assertThat(api.status("POST", "/api/v1/systems/local/plans", Json.writeString(change), operator))
+    assertThat(
+            api.status("POST", "/api/v1/systems/local/plans", Json.writeString(change), operator))
         .isEqualTo(403);
     var plan =
-        RestApiFixture.json(api.sendAsOwner("POST", "/api/v1/systems/local/plans", Json.writeString(change))).get("id");
+        RestApiFixture.json(
+                api.sendAsOwner("POST", "/api/v1/systems/local/plans", Json.writeString(change)))
+            .get("id");
     assertThat(api.status("POST", "/api/v1/systems/local/plans/" + plan + "/apply", "", operator))
         .isEqualTo(403);
 
@@ -135,7 +138,8 @@ class AccountResourcesTest {
   @Test
   void rejectsCrossOriginChanges() throws Exception {
     var response =
-        api.sendAsOwner("POST", "/api/v1/systems/local/volumes", "{}", "Origin", "https://evil.example");
+        api.sendAsOwner(
+            "POST", "/api/v1/systems/local/volumes", "{}", "Origin", "https://evil.example");
 
     assertThat(response.statusCode()).isEqualTo(403);
     assertThat(response.body()).contains("evil.example");
@@ -194,7 +198,8 @@ class AccountResourcesTest {
   void scopesRestrictAToken() throws Exception {
     var wanted = "{\"name\":\"backup\",\"role\":\"%s\",\"scopes\":[\"%s\"]}";
     var made =
-        api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
+        api.sendAsOwner(
+            "POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
     var shown = new String[] {"Authorization", "Bearer " + RestApiFixture.json(made).get("secret")};
     api.volumes.volumes().createVolume("v", RestApiFixture.MIB, Set.of(), null, null);
 
@@ -205,14 +210,19 @@ class AccountResourcesTest {
         .isEqualTo(200);
     var refused = api.send("DELETE", "/api/v1/systems/local/volumes/v", "", shown);
     assertThat(refused.statusCode()).isEqualTo(403);
-    assertThat(refused.body()).contains("the token of backup is limited to systems/local/snapshots");
+    assertThat(refused.body())
+        .contains("the token of backup is limited to systems/local/snapshots");
     assertThat(api.deeds.getLast().outcome()).isEqualTo(RequestAuditEvent.Outcome.REFUSED);
     assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", shown).statusCode())
         .isEqualTo(403);
 
-    assertThat(api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
+    assertThat(
+            api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot"))
+                .body())
         .contains("scope 'snapshot' matches no API path");
-    assertThat(api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("administrator", "users")).body())
+    assertThat(
+            api.sendAsOwner("POST", "/api/v1/tokens", wanted.formatted("administrator", "users"))
+                .body())
         .contains("omit the scopes");
   }
 
@@ -255,7 +265,8 @@ class AccountResourcesTest {
     api.send("DELETE", "/api/v1/users/ada", "", browser.changing());
 
     assertThat(api.deeds)
-        .extracting(RequestAuditEvent::verb, deed -> deed.caller().name(), RequestAuditEvent::outcome)
+        .extracting(
+            RequestAuditEvent::verb, deed -> deed.caller().name(), RequestAuditEvent::outcome)
         .containsExactly(
             tuple("user.create", "owner", RequestAuditEvent.Outcome.DONE),
             tuple("session.create", "ada", RequestAuditEvent.Outcome.DONE),

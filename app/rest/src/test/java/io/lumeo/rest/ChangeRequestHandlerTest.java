@@ -38,8 +38,10 @@ class ChangeRequestHandlerTest {
 
   @Test
   void anIdempotentChangeIsAppliedOnce() throws Exception {
-    var first = api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
-    var again = api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
+    var first =
+        api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
+    var again =
+        api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
 
     assertThat(first.statusCode()).isEqualTo(200);
     assertThat(again.statusCode()).isEqualTo(200);
@@ -48,7 +50,8 @@ class ChangeRequestHandlerTest {
     assertThat(again.headers().firstValue("Idempotent-Replayed")).hasValue("true");
 
     var other = VOLUME.replace("\"v\"", "\"w\"");
-    var reused = api.sendAsOwner("POST", "/api/v1/systems/local/volumes", other, "Idempotency-Key", "k1");
+    var reused =
+        api.sendAsOwner("POST", "/api/v1/systems/local/volumes", other, "Idempotency-Key", "k1");
     assertThat(reused.statusCode()).isEqualTo(422);
     assertThat(api.volumes.list()).extracting(ThinVolume::name).containsExactly("v");
   }
@@ -58,13 +61,15 @@ class ChangeRequestHandlerTest {
   void aRefusalIsNotKept() throws Exception {
     api.volumes.volumes().createVolume("v", RestApiFixture.MIB, Set.of(), null, null);
     assertThat(
-            api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
+            api.sendAsOwner(
+                    "POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
                 .statusCode())
         .isEqualTo(409);
     api.sendAsOwner("DELETE", "/api/v1/systems/local/volumes/v", "");
 
     assertThat(
-            api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
+            api.sendAsOwner(
+                    "POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
                 .statusCode())
         .isEqualTo(200);
   }
@@ -100,7 +105,8 @@ class ChangeRequestHandlerTest {
     assertThat(api.deeds).hasSize(1);
     assertThat(RestApiFixture.json(first).get("secret")).isNotNull();
     assertThat(RestApiFixture.json(again).get("secret")).isNull();
-    assertThat(RestApiFixture.json(again).get("id")).isEqualTo(RestApiFixture.json(first).get("id"));
+    assertThat(RestApiFixture.json(again).get("id"))
+        .isEqualTo(RestApiFixture.json(first).get("id"));
   }
 
   @Test
@@ -117,7 +123,8 @@ class ChangeRequestHandlerTest {
     assertThat(late.body()).contains("urn:lumeo:problem:changed", "reload it");
     assertThat(api.volumes.volumes().get("v").tags()).containsExactly("mine");
     assertThat(api.sendAsOwner("DELETE", path, "", "If-Match", seen).statusCode()).isEqualTo(412);
-    var now = api.sendAsOwner("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();
+    var now =
+        api.sendAsOwner("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();
     assertThat(api.sendAsOwner("DELETE", path, "", "If-Match", now).statusCode()).isEqualTo(200);
   }
 
@@ -131,7 +138,8 @@ class ChangeRequestHandlerTest {
     var next = "?limit=2";
     while (!next.isEmpty()) {
       var page = api.sendAsOwner("GET", "/api/v1/systems/local/volumes" + next, "");
-      ((List<?>) RestApiFixture.tree(page)).forEach(item -> names.add(((Map<?, ?>) item).get("name")));
+      ((List<?>) RestApiFixture.tree(page))
+          .forEach(item -> names.add(((Map<?, ?>) item).get("name")));
       next =
           page.headers().firstValue("Link").orElse("").replaceFirst("^<(.*)>; rel=\"next\"$", "$1");
       api.volumes.volumes().delete("b", PoolProgressMonitor.NONE);
@@ -180,8 +188,8 @@ class ChangeRequestHandlerTest {
           public void record(RequestAuditEvent deed) {}
 
           @Override
-          public RequestAuditor.OutcomeRecorder begin(CallerIdentity caller, String verb, List<String> targets)
-              throws IOException {
+          public RequestAuditor.OutcomeRecorder begin(
+              CallerIdentity caller, String verb, List<String> targets) throws IOException {
             throw new StorageException.OutOfSpace(verb + " " + targets);
           }
         };
@@ -198,7 +206,9 @@ class ChangeRequestHandlerTest {
               .isIn(route.method().equals("DELETE") ? List.of(404, 507) : List.of(507));
         }
       }
-      assertThat(full.sendAsOwner("POST", "/api/v1/tokens", "{\"name\":\"ci\",\"role\":\"viewer\"}").body())
+      assertThat(
+              full.sendAsOwner("POST", "/api/v1/tokens", "{\"name\":\"ci\",\"role\":\"viewer\"}")
+                  .body())
           .contains("token.create [tokens/ci]");
       assertThat(full.sendAsOwner("GET", "/api/v1/tokens", "").body()).isEqualTo("[]");
     }

@@ -26,11 +26,13 @@ class ConsoleAssetHandlerTest {
     Files.writeString(root.resolve("index.html"), "<!doctype html>");
     Files.writeString(Files.createDirectories(root.resolve("assets")).resolve("a-1.js"), "run()");
     Files.writeString(classes.resolve("io/lumeo/secret.txt"), "secret");
-    console = new ConsoleAssetHandler(new URLClassLoader(new URL[] {classes.toUri().toURL()}, null));
+    console =
+        new ConsoleAssetHandler(new URLClassLoader(new URL[] {classes.toUri().toURL()}, null));
   }
 
   private static String text(ApiResponse response) {
-    return new String(((ApiResponse.BufferedBody) response.content()).bytes(), StandardCharsets.UTF_8);
+    return new String(
+        ((ApiResponse.BufferedBody) response.content()).bytes(), StandardCharsets.UTF_8);
   }
 
   @ParameterizedTest

@@ -3,8 +3,8 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +39,8 @@ class FlightRecordingHandlerTest {
   }
 
   private static byte[] record() throws IOException {
-    var call = RequestContext.internal(CallerIdentity.anonymous("::1"), Map.of(), Map.of("seconds", "1"));
+    var call =
+        RequestContext.internal(CallerIdentity.anonymous("::1"), Map.of(), Map.of("seconds", "1"));
     return ((ApiResponse.BufferedBody) new FlightRecordingHandler().handle(call).content()).bytes();
   }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.UserRole;
-import io.lumeo.http.ApiRoute;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -115,7 +115,9 @@ class HttpLimitsTest {
     serve(
         PATIENT,
         ApiRoute.of("POST", "/api/long", "", compute).readOnly().withDeadline(NEVER),
-        ApiRoute.of("POST", "/api/soon", "", compute).readOnly().withDeadline(Duration.ofMillis(10)));
+        ApiRoute.of("POST", "/api/soon", "", compute)
+            .readOnly()
+            .withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
     for (int i = 0; i < AccountBulkheads.MAX_COMPUTATIONS; i++) {
       ask("POST /api/long", viewer);
@@ -143,7 +145,9 @@ class HttpLimitsTest {
           stopped.countDown();
           return ApiResponse.noContent();
         };
-    serve(PATIENT, ApiRoute.of("GET", "/api/endless", "", endless).withDeadline(Duration.ofMillis(100)));
+    serve(
+        PATIENT,
+        ApiRoute.of("GET", "/api/endless", "", endless).withDeadline(Duration.ofMillis(100)));
 
     // On a busy machine the deadline may pass before the work has begun.
     await()
@@ -181,7 +185,9 @@ class HttpLimitsTest {
     end.release(2);
     await().until(first, status -> status == 204);
     api.server.close();
-    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == RequestAuditEvent.Outcome.DONE).hasSize(1);
+    assertThat(api.deeds)
+        .filteredOn(deed -> deed.outcome() == RequestAuditEvent.Outcome.DONE)
+        .hasSize(1);
     assertThat(end.availablePermits()).as("left by the second").isOne();
   }
 
@@ -194,7 +200,9 @@ class HttpLimitsTest {
           ended.countDown();
           return ApiResponse.noContent();
         };
-    serve(PATIENT, ApiRoute.of("POST", "/api/v1/things", "", endless).withDeadline(Duration.ofMillis(100)));
+    serve(
+        PATIENT,
+        ApiRoute.of("POST", "/api/v1/things", "", endless).withDeadline(Duration.ofMillis(100)));
     await().until(() -> api.sendAsOwner("POST", "/api/v1/things", "").statusCode() == 504);
 
     api.server.close();
@@ -212,7 +220,9 @@ class HttpLimitsTest {
           end.acquireUninterruptibly();
           return ApiResponse.noContent();
         };
-    var quick = ApiRoute.of("POST", "/api/v1/quicks", "", _ -> ApiResponse.noContent()).requireRole(UserRole.VIEWER);
+    var quick =
+        ApiRoute.of("POST", "/api/v1/quicks", "", _ -> ApiResponse.noContent())
+            .requireRole(UserRole.VIEWER);
     serve(
         PATIENT,
         ApiRoute.of("POST", "/api/v1/slows", "", slow).requireRole(UserRole.VIEWER),

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.accounts.GroupRoleMapping;
-import io.lumeo.accounts.oidc.OidcClientConfig;
 import io.lumeo.accounts.oidc.OidcClient;
+import io.lumeo.accounts.oidc.OidcClientConfig;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.UserRole;
 import io.lumeo.testing.FakeOidcProvider;
@@ -51,7 +51,8 @@ class OidcLoginFlowTest {
             List.of("profile"),
             "groups");
     var roles =
-        new GroupRoleMapping(Map.of(UserRole.OPERATOR, List.of("storage"), UserRole.VIEWER, List.of("staff")));
+        new GroupRoleMapping(
+            Map.of(UserRole.OPERATOR, List.of("storage"), UserRole.VIEWER, List.of("staff")));
     api =
         new RestApiFixture(
             directory,
@@ -123,7 +124,9 @@ class OidcLoginFlowTest {
         .extracting(RequestAuditEvent::verb, RequestAuditEvent::outcome, RequestAuditEvent::after)
         .containsExactly(
             tuple(
-                "session.create", RequestAuditEvent.Outcome.DONE, Map.of("user", "ada", "role", "viewer")),
+                "session.create",
+                RequestAuditEvent.Outcome.DONE,
+                Map.of("user", "ada", "role", "viewer")),
             tuple(
                 "session.create",
                 RequestAuditEvent.Outcome.DONE,
@@ -268,8 +271,7 @@ class OidcLoginFlowTest {
 
     assertThat(begun.statusCode()).isEqualTo(502);
     assertThat(begun.headers().firstValue("Content-Type")).contains(ErrorResponse.MEDIA_TYPE);
-    assertThat(begun.body())
-        .contains("invalid JSON", "try again later, or log in with a password");
+    assertThat(begun.body()).contains("invalid JSON", "try again later, or log in with a password");
     assertThat(
             send(
                     "POST",

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.OpenApiGenerator;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.OpenApiGenerator;
+import io.lumeo.http.UserRole;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -62,7 +62,8 @@ class OpenApiGeneratorTest {
                     .consumes(BodyType.one(type)))
             .toList();
 
-    var schemas = at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
+    var schemas =
+        at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
         .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
@@ -80,9 +81,11 @@ class OpenApiGeneratorTest {
                     .consumes(BodyType.one(type)))
             .toList();
 
-    var schemas = at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
+    var schemas =
+        at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
 
-    assertThat(at(schemas, "rest.OpenApiGeneratorTest.Trim").get("required")).isEqualTo(List.of("other"));
+    assertThat(at(schemas, "rest.OpenApiGeneratorTest.Trim").get("required"))
+        .isEqualTo(List.of("other"));
   }
 
   private record Trim(String other) {}

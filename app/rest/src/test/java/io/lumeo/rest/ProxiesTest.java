@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProxiesTest {
   private static final TrustedProxies OURS =
-      new TrustedProxies(Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("2001:db8::1")));
+      new TrustedProxies(
+          Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("2001:db8::1")));
 
   @ParameterizedTest
   @CsvSource({
@@ -32,15 +33,18 @@ class ProxiesTest {
   })
   void trustsOnlyHeadersFromKnownProxies(String peer, String rows, String asker) {
     var row = Arrays.asList(rows.split(";", -1));
-    assertThat(OURS.clientAddress(InetAddress.ofLiteral(peer), row).getHostAddress()).isEqualTo(asker);
+    assertThat(OURS.clientAddress(InetAddress.ofLiteral(peer), row).getHostAddress())
+        .isEqualTo(asker);
   }
 
   @Test
   void identifiesClientsBehindAProxy(@TempDir Path directory) throws Exception {
     var proxy = List.of(InetAddress.getLoopbackAddress());
-    try (var api = new RestApiFixture(directory, UnaryOperator.identity(), http -> http.proxies(proxy))) {
+    try (var api =
+        new RestApiFixture(directory, UnaryOperator.identity(), http -> http.proxies(proxy))) {
       var guess = "{\"user\": \"ada\", \"password\": \"a guess\"}";
-      api.send("POST", "/api/v1/session", guess, TrustedProxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
+      api.send(
+          "POST", "/api/v1/session", guess, TrustedProxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
 
       var link = "{\"link\": \"%s\"}".formatted(api.accounts.createLoginCode());
       var entered = api.send("POST", "/api/v1/session", link, "X-Forwarded-Proto", "https");

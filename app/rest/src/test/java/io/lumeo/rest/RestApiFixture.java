@@ -7,8 +7,8 @@ import io.lumeo.common.json.Json;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoCountersView;
-import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.rest.operations.RestResourceGroups;
 import io.lumeo.service.client.OwnerToken;
@@ -40,7 +40,8 @@ final class RestApiFixture implements AutoCloseable {
   static final long MIB = 1L << 20;
 
   private static final ExportView EXPORT =
-      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoCountersView.NONE);
+      new ExportView(
+          "v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoCountersView.NONE);
 
   final HttpClient http = HttpClient.newHttpClient();
   final List<RequestAuditEvent> deeds = new CopyOnWriteArrayList<>();
@@ -58,7 +59,8 @@ final class RestApiFixture implements AutoCloseable {
 
   /// @param pool replaces the served pool
   /// @param more additional server settings
-  RestApiFixture(Path directory, UnaryOperator<PoolHandle> pool, UnaryOperator<RestServer.Builder> more)
+  RestApiFixture(
+      Path directory, UnaryOperator<PoolHandle> pool, UnaryOperator<RestServer.Builder> more)
       throws IOException {
     var files = PoolFiles.in(directory);
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);

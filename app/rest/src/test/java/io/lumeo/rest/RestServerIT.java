@@ -14,7 +14,8 @@ class RestServerIT extends RestServerTestBase {
 
   /// The roots of two file systems have the same inode, and so have a directory and its snapshot.
   @Test
-  void aCopyOnAnotherFileSystemHasNoServer(@TempDir Path one, @TempDir Path other) throws Exception {
+  void aCopyOnAnotherFileSystemHasNoServer(@TempDir Path one, @TempDir Path other)
+      throws Exception {
     try (var _ = SmallTmpfs.mount(one, 1);
         var _ = SmallTmpfs.mount(other, 1)) {
       assertThat(Files.getAttribute(other, "unix:ino"))

@@ -7,19 +7,19 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolHandle;
+import io.lumeo.service.client.CancelingProgressRecorder;
 import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.CancelingProgressRecorder;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -194,10 +194,13 @@ class RestServerTest extends RestServerTestBase {
     assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
     assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", VolumeTags.MANAGED);
     assertThat(remote.usage()).hasSize(5);
-    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
+    assertThat(
+            remote.exclusiveBytes(
+                Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
     assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
-    assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new VolumeRange(0, 64 << 10));
+    assertThat(remote.delta(uuid("s"), null).written())
+        .containsExactly(new VolumeRange(0, 64 << 10));
     assertThat(remote.delta(uuid("safety"), uuid("s")).isEmpty()).isTrue();
     assertThat(remote.details(local.pool().uuid()).get("transactionId"))
         .hasToString("18446744073709551615");
@@ -227,7 +230,8 @@ class RestServerTest extends RestServerTestBase {
         send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
         400,
         "exceeds the auto-extend maximum of 2 GiB; use a larger maximum");
-    assertProblem(send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "exactly one of");
+    assertProblem(
+        send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "exactly one of");
     assertProblem(
         send("GET", "/api/v1/systems/local/pools/other/details", ""),
         404,
@@ -238,7 +242,8 @@ class RestServerTest extends RestServerTestBase {
   void failuresKeepTheirType() throws Exception {
     apply(volume("v"));
 
-    assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageSystemException.AlreadyExists.class);
+    assertThatThrownBy(() -> apply(volume("v")))
+        .isInstanceOf(StorageSystemException.AlreadyExists.class);
     assertThatThrownBy(() -> apply(new Change.Trim("none")))
         .isInstanceOf(StorageSystemException.NotFound.class);
     assertThatThrownBy(() -> apply(volume("-v")))
@@ -289,7 +294,8 @@ class RestServerTest extends RestServerTestBase {
 
     var unfinished = remote.unfinishedPlans();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
-    assertThat(remote.resume(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
+    assertThat(
+            remote.resume(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
         .isEqualTo(PlanOutcome.Result.DONE);
     assertThat(remote.unfinishedPlans()).isEmpty();
     assertThat(VolumeTags.isIncompleteCopy(local.volumes().get("copy").tags())).isFalse();
@@ -462,7 +468,8 @@ class RestServerTest extends RestServerTestBase {
         .contains("lumeo_export_writes_total{export=\"v\",pool=\"pool\"} 1.0")
         .contains("lumeo_pool_mode{mode=\"write\",pool=\"pool\"} 1")
         .contains("lumeo_volume_size_bytes{kind=\"volume\",pool=\"pool\",volume=\"v\"}");
-    var dashboard = Files.readString(RepositoryPaths.path(Path.of("docs/grafana/lumeo-exports.json")));
+    var dashboard =
+        Files.readString(RepositoryPaths.path(Path.of("docs/grafana/lumeo-exports.json")));
     assertThat(Pattern.compile("lumeo_\\w+").matcher(dashboard).results())
         .isNotEmpty()
         .allSatisfy(metric -> assertThat(response.body()).contains(metric.group() + "{"));

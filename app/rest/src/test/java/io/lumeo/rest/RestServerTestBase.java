@@ -7,9 +7,9 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.client.RunningServer;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -52,7 +52,9 @@ abstract class RestServerTestBase {
             3,
             List.of("a", "b", "c"),
             new IoCountersView(4096, 512, 2, 1));
-    local = new PoolHandle(ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
+    local =
+        new PoolHandle(
+            ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = OwnerToken.readOrCreate(directory);
     server = start(0);
     remote = remote();
@@ -64,7 +66,8 @@ abstract class RestServerTestBase {
   }
 
   RestServer.Builder serving(PoolHandle volumes, InetSocketAddress address) {
-    return RestApiFixture.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
+    return RestApiFixture.serving(
+        RestServer.builder(address, token, "test", "0.0"), volumes, directory);
   }
 
   PoolServerClient client() {

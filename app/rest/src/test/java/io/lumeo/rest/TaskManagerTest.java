@@ -44,7 +44,8 @@ class TaskManagerTest {
     api.volumes.volumes().createVolume("v", RestApiFixture.MIB, Set.of(), null, null);
 
     var accepted =
-        api.sendAsOwner("POST", "/api/v1/systems/local/volumes/v/trim", "", "Prefer", "respond-async");
+        api.sendAsOwner(
+            "POST", "/api/v1/systems/local/volumes/v/trim", "", "Prefer", "respond-async");
 
     assertThat(accepted.statusCode()).isEqualTo(202);
     var location = accepted.headers().firstValue("Location").orElseThrow();
@@ -56,14 +57,16 @@ class TaskManagerTest {
     assertThat(task.get("by")).isEqualTo("owner");
     assertThat(((Map<?, ?>) task.get("result")).get("result")).isEqualTo("done");
     assertThat((Long) task.get("total")).isPositive().isEqualTo(task.get("done"));
-    assertThat(RestApiFixture.tree(api.sendAsOwner("GET", "/api/v1/tasks?limit=1", ""))).isEqualTo(List.of(task));
+    assertThat(RestApiFixture.tree(api.sendAsOwner("GET", "/api/v1/tasks?limit=1", "")))
+        .isEqualTo(List.of(task));
     assertThat(api.deeds).as("a change of storage records itself").isEmpty();
   }
 
   @Test
   void whatFailsSaysWhy() throws Exception {
     var accepted =
-        api.sendAsOwner("DELETE", "/api/v1/systems/local/volumes/none", "", "Prefer", "respond-async");
+        api.sendAsOwner(
+            "DELETE", "/api/v1/systems/local/volumes/none", "", "Prefer", "respond-async");
 
     var task = awaitEnd((String) RestApiFixture.json(accepted).get("id"));
 
@@ -89,7 +92,8 @@ class TaskManagerTest {
     begun.await();
     assertThat(api.tasks.task(task.id()).total()).isEqualTo(Long.MAX_VALUE);
 
-    assertThat(api.sendAsOwner("DELETE", "/api/v1/tasks/" + task.id(), "").statusCode()).isEqualTo(204);
+    assertThat(api.sendAsOwner("DELETE", "/api/v1/tasks/" + task.id(), "").statusCode())
+        .isEqualTo(204);
 
     assertThat(awaitEnd(task.id()).state()).isEqualTo(TaskView.State.CANCELLED);
     var again = api.sendAsOwner("DELETE", "/api/v1/tasks/" + task.id(), "");

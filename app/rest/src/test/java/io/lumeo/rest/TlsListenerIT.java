@@ -112,7 +112,8 @@ class TlsListenerIT {
     createCertificate("second", "ec -pkeyopt ec_paramgen_curve:P-256");
     try (var api = open()) {
       assertThat(livenessStatus(api, "first")).isEqualTo(200);
-      assertThatThrownBy(() -> livenessStatus(api, "second")).isInstanceOf(SSLHandshakeException.class);
+      assertThatThrownBy(() -> livenessStatus(api, "second"))
+          .isInstanceOf(SSLHandshakeException.class);
 
       use("second");
       assertThat(awaitTrust(api, "second")).isEqualTo(200);

@@ -51,6 +51,7 @@ class TokenTest {
   void anEmptyFileIsNotAToken() throws Exception {
     Files.writeString(directory.resolve("token"), "");
 
-    assertThatThrownBy(() -> OwnerToken.read(directory)).hasMessageContaining("does not contain a valid token");
+    assertThatThrownBy(() -> OwnerToken.read(directory))
+        .hasMessageContaining("does not contain a valid token");
   }
 }

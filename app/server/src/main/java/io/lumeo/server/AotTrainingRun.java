@@ -45,7 +45,8 @@ final class AotTrainingRun {
   private static void run(StopSignal stop, String... arguments) {
     var console = CliConsole.system();
     int exitCode =
-        LumeoCommand.run(console, Main.entries(ProcessEnvironment.real(), console, stop), arguments);
+        LumeoCommand.run(
+            console, Main.entries(ProcessEnvironment.real(), console, stop), arguments);
     if (exitCode != 0) {
       throw new IllegalStateException(String.join(" ", arguments) + " exited with " + exitCode);
     }

@@ -58,7 +58,7 @@ final class AuditLogWriter implements RequestAuditor {
     if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
       throw new StorageException.OutOfSpace(
           ("%s, and %s cannot use the remaining reserve after repeated failures; free some"
-              + " space there, or run 'lumeo' on that machine as the owner")
+                  + " space there, or run 'lumeo' on that machine as the owner")
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
     requireUnderRate(caller);
@@ -86,7 +86,8 @@ final class AuditLogWriter implements RequestAuditor {
   }
 
   @Override
-  public RequestAuditor.OutcomeRecorder begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
+  public RequestAuditor.OutcomeRecorder begin(
+      CallerIdentity caller, String verb, List<String> targets) throws IOException {
     requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
         AuditEntry.of(HttpRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
@@ -135,7 +136,8 @@ final class AuditLogWriter implements RequestAuditor {
   }
 
   private FailedRequestRateLimiter refusalsOf(CallerIdentity caller) {
-    return refusals.computeIfAbsent(HttpRequester.actor(caller), _ -> new FailedRequestRateLimiter());
+    return refusals.computeIfAbsent(
+        HttpRequester.actor(caller), _ -> new FailedRequestRateLimiter());
   }
 
   private static AuditEntry entry(RequestAuditEvent event, String remark) {

@@ -15,7 +15,8 @@ record DiskFullAuditor(String reason) implements RequestAuditor {
   private static final System.Logger LOG = System.getLogger(DiskFullAuditor.class.getName());
 
   /// As the C library, SQLite and PostgreSQL say it; Java has no error number.
-  private static final Pattern DISK_FULL_MESSAGES = Pattern.compile("No space left|quota exceeded|SQLITE_FULL");
+  private static final Pattern DISK_FULL_MESSAGES =
+      Pattern.compile("No space left|quota exceeded|SQLITE_FULL");
 
   /// Whether a failure comes from a full disk.
   static boolean isCauseOf(Throwable failure) {

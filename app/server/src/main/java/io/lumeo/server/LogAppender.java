@@ -6,8 +6,8 @@ import ch.qos.logback.core.ConsoleAppender;
 import io.lumeo.server.cluster.NodeLog;
 import java.io.IOException;
 
-/// Logback's console appender, except that while there is a [ServerLogFile] everything goes there and
-/// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
+/// Logback's console appender, except that while there is a [ServerLogFile] everything goes there
+/// and only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
 /// names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   /// Called by Logback.

@@ -8,9 +8,9 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.RestResourceGroups;
 import io.lumeo.service.client.NetworkNamespace;
+import io.lumeo.service.client.OwnerToken;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedPoolMarker;
-import io.lumeo.service.client.OwnerToken;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.thin.volume.PoolFiles;
@@ -87,7 +87,8 @@ public final class LumeoServer implements AutoCloseable {
   }
 
   /// The same with operations, which start at [#startManagement].
-  static LumeoServer start(ServerOptions options, ManagementRuntime.Factory factory) throws IOException {
+  static LumeoServer start(ServerOptions options, ManagementRuntime.Factory factory)
+      throws IOException {
     var pool = ServedPool.open(options);
     try {
       return start(options.directory(), options.rest(), Optional.of(pool), factory);
@@ -101,7 +102,8 @@ public final class LumeoServer implements AutoCloseable {
   ///
   /// @param directory holds the token and `server.json`; created if missing
   /// @throws IOException if the state cannot be opened or the address is in use
-  public static LumeoServer start(Path directory, InetSocketAddress rest, ManagementRuntime.Factory factory)
+  public static LumeoServer start(
+      Path directory, InetSocketAddress rest, ManagementRuntime.Factory factory)
       throws IOException {
     // Private, because any user who can open a lock file can also hold its lock.
     Files.createDirectories(
@@ -111,7 +113,10 @@ public final class LumeoServer implements AutoCloseable {
   }
 
   private static LumeoServer start(
-      Path directory, InetSocketAddress rest, Optional<ServedPool> pool, ManagementRuntime.Factory factory)
+      Path directory,
+      InetSocketAddress rest,
+      Optional<ServedPool> pool,
+      ManagementRuntime.Factory factory)
       throws IOException {
     Optional<ManagementRuntime> operations;
     try {
@@ -213,7 +218,10 @@ public final class LumeoServer implements AutoCloseable {
     try {
       ServedPoolMarker.write(files.get(), directory, self);
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "cannot write the server marker next to the pool files: {0}", e.toString());
+      LOG.log(
+          Level.WARNING,
+          "cannot write the server marker next to the pool files: {0}",
+          e.toString());
     }
   }
 

@@ -1,23 +1,23 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.CliConsole;
-import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.LumeoCommand;
-import io.lumeo.cli.BuildVersion;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.server.cluster.RestoreDrillCommand;
 import io.lumeo.server.cluster.ClusterExportMasterCommand;
 import io.lumeo.server.cluster.ClusterInitCommand;
 import io.lumeo.server.cluster.ClusterJoinCommand;
+import io.lumeo.server.cluster.ClusterNodeCommand;
 import io.lumeo.server.cluster.ClusterResolveDisksCommand;
 import io.lumeo.server.cluster.ClusterRestoreDataCommand;
 import io.lumeo.server.cluster.ClusterRestoreMasterCommand;
 import io.lumeo.server.cluster.ClusterUpCommand;
-import io.lumeo.server.cluster.ClusterNodeCommand;
 import io.lumeo.server.cluster.DatanodeVerifyCommand;
+import io.lumeo.server.cluster.RestoreDrillCommand;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.List;
@@ -48,7 +48,8 @@ public final class Main {
   }
 
   /// All commands.
-  static List<SubcommandDefinition> entries(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
+  static List<SubcommandDefinition> entries(
+      ProcessEnvironment environment, CliConsole console, StopSignal stop) {
     var up =
         new SubcommandDefinition(
             "up",
@@ -66,7 +67,8 @@ public final class Main {
             () -> new LoginCommand(environment, console));
     return Stream.of(
             List.of(up, serve, login),
-            CliCommandRegistry.entries(environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
+            CliCommandRegistry.entries(
+                environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
             clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();

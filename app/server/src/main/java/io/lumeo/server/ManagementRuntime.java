@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.AccountService;
 import io.lumeo.accounts.GroupRoleMapping;
-import io.lumeo.accounts.oidc.OidcClientConfig;
 import io.lumeo.accounts.oidc.OidcClient;
+import io.lumeo.accounts.oidc.OidcClientConfig;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
@@ -17,10 +17,10 @@ import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.OidcSettings;
 import io.lumeo.http.UserRole;
-import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
-import io.lumeo.rest.ServerEventBus;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
+import io.lumeo.rest.ServerEventBus;
 import io.lumeo.rest.TaskManager;
 import io.lumeo.rest.operations.RestResourceGroups;
 import io.lumeo.service.config.PoolConfiguration;
@@ -55,7 +55,11 @@ public final class ManagementRuntime implements Closeable {
   private boolean allowsRemoteAccess;
 
   private ManagementRuntime(
-      Path file, EmbeddedAgent agent, MonitorAndTasks monitoring, ServerEventBus events, SecretReader secrets)
+      Path file,
+      EmbeddedAgent agent,
+      MonitorAndTasks monitoring,
+      ServerEventBus events,
+      SecretReader secrets)
       throws IOException {
     this.file = file;
     this.agent = agent;
@@ -86,7 +90,10 @@ public final class ManagementRuntime implements Closeable {
   /// @throws StorageException.Busy if another process uses the same state database
   /// @throws StorageException.OutOfSpace if the state's disk is full and has no reserve
   public static ManagementRuntime open(
-      Path file, Configuration configuration, ProcessEnvironment environment, Optional<ServedPool> pool)
+      Path file,
+      Configuration configuration,
+      ProcessEnvironment environment,
+      Optional<ServedPool> pool)
       throws IOException {
     try {
       return assemble(file, configuration, environment, pool);
@@ -107,7 +114,10 @@ public final class ManagementRuntime implements Closeable {
   }
 
   private static ManagementRuntime assemble(
-      Path file, Configuration configuration, ProcessEnvironment environment, Optional<ServedPool> pool)
+      Path file,
+      Configuration configuration,
+      ProcessEnvironment environment,
+      Optional<ServedPool> pool)
       throws IOException {
     var secrets = new SecretReader(environment.environment());
     var other = StateDatabase.ownerPid(configuration.stateLocation(secrets));
@@ -140,7 +150,10 @@ public final class ManagementRuntime implements Closeable {
   private record MonitorAndTasks(AgentMonitoring watch, TaskManager tasks) {}
 
   private static MonitoringListener openMonitoring(
-      AgentState state, AtomicReference<MonitorAndTasks> known, ServerEventBus events, Optional<ServedPool> pool)
+      AgentState state,
+      AtomicReference<MonitorAndTasks> known,
+      ServerEventBus events,
+      Optional<ServedPool> pool)
       throws IOException {
     var watch = AgentMonitoring.open(state, BuildVersion.current());
     var tasks = TaskManager.open(state.database(), events, state.time());
@@ -160,13 +173,15 @@ public final class ManagementRuntime implements Closeable {
   }
 
   private static Optional<PoolConnector> access(Path dir, Optional<ServedPool> pool) {
-    return pool.filter(served -> served.isServedFrom(dir)).map(served -> new InProcessPoolAccess(served, dir));
+    return pool.filter(served -> served.isServedFrom(dir))
+        .map(served -> new InProcessPoolAccess(served, dir));
   }
 
   /// The served pool as a system that no configuration names. Its plans are kept in its directory.
   static ManagedHost unconfigured(String name, Path directory, ServedPool pool) {
     var dir = directory.toAbsolutePath().normalize();
-    return new HostResolver(ProcessEnvironment.real(), _ -> Optional.of(new InProcessPoolAccess(pool, dir)))
+    return new HostResolver(
+            ProcessEnvironment.real(), _ -> Optional.of(new InProcessPoolAccess(pool, dir)))
         .hostFactory()
         .open(HostResolver.inDirectory(name, dir), dir.resolve(PoolConfiguration.STATE));
   }

@@ -43,7 +43,7 @@ final class PoolDirectoryConfig {
     if (!PoolConfiguration.pools(configuration).contains(directory)) {
       throw new StorageException.InvalidArgument(
           ("%s does not list this directory under 'hosts'; fix the file, or remove it to"
-              + " get a new one")
+                  + " get a new one")
               .formatted(file()));
     }
     return configuration;

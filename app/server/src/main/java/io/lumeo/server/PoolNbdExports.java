@@ -6,11 +6,11 @@ import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdMetadataContext;
-import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.server.cluster.ChangedBlocksNbdContext;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.volume.ThinVolume;
@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [ExportNameResolver]. New volumes are exported immediately.
-/// Thread-safe.
+/// Exports a pool's volumes over NBD, by their [ExportNameResolver]. New volumes are exported
+/// immediately. Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
@@ -139,7 +139,10 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// Applies `change` while the volume has no clients and accepts none.
   ///
   /// @param clients lists the clients, for the error message
-  <T> T withExclusiveAccess(ThinVolume volume, Function<ThinId, List<String>> clients, ExportController.ExclusiveOperation<T> change)
+  <T> T withExclusiveAccess(
+      ThinVolume volume,
+      Function<ThinId, List<String>> clients,
+      ExportController.ExclusiveOperation<T> change)
       throws IOException {
     reserve(volume, clients);
     try {
@@ -154,7 +157,8 @@ public final class PoolNbdExports implements NbdExportProvider {
     var id = volume.id();
     long begunNanos = System.nanoTime();
     while (open.containsKey(id) || reserved.contains(id)) {
-      var timeout = open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSE_TIMEOUT : DISCONNECT_GRACE;
+      var timeout =
+          open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSE_TIMEOUT : DISCONNECT_GRACE;
       long leftMillis = timeout.minusNanos(System.nanoTime() - begunNanos).toMillis();
       if (leftMillis <= 0) {
         throw new StorageException.Busy(
@@ -162,7 +166,9 @@ public final class PoolNbdExports implements NbdExportProvider {
                 .formatted(volume.name(), String.join(", ", named(clients.apply(id)))));
       }
       try {
-        wait(Math.min(leftMillis, DISCONNECT_GRACE.toMillis())); // a client may have arrived meanwhile
+        wait(
+            Math.min(
+                leftMillis, DISCONNECT_GRACE.toMillis())); // a client may have arrived meanwhile
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted");

@@ -53,7 +53,9 @@ final class ServeCommand implements Callable<Integer> {
     var file = ConfigurationFile.of(configuration, environment);
     var read = file.read();
     ManagementRuntime.Factory operations =
-        pool -> Optional.of(ManagementRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
+        pool ->
+            Optional.of(
+                ManagementRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
@@ -75,7 +77,8 @@ final class ServeCommand implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
-  private static LumeoServer start(ServerSettings settings, Path state, ManagementRuntime.Factory operations)
+  private static LumeoServer start(
+      ServerSettings settings, Path state, ManagementRuntime.Factory operations)
       throws IOException {
     // Local commands use a separate loopback listener without TLS.
     var rest =

@@ -7,10 +7,10 @@ import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.pools.ExportController;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.ExportController;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.thin.PoolEvent;
@@ -54,7 +54,8 @@ public final class ServedPool implements Closeable {
   private volatile boolean closing;
 
   /// Takes over a pool that is open; the caller closes it if this fails.
-  private ServedPool(ServerOptions options, ThinVolumeManager volumes, boolean isNew) throws IOException {
+  private ServedPool(ServerOptions options, ThinVolumeManager volumes, boolean isNew)
+      throws IOException {
     this.options = options;
     this.volumes = volumes;
     this.isNew = isNew;
@@ -85,11 +86,13 @@ public final class ServedPool implements Closeable {
     var volumes = isNew ? first.create() : openExisting(options);
     try {
       if (!isNew) {
-        ListenAddressCheck.require(options); // after opening, because a busy pool is the more useful error
+        ListenAddressCheck.require(
+            options); // after opening, because a busy pool is the more useful error
       }
       try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
         directory
-            .requireOwnedByCaller(); // control of the token or the configuration is control of this process
+            .requireOwnedByCaller(); // control of the token or the configuration is control of this
+                                     // process
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
@@ -127,7 +130,7 @@ public final class ServedPool implements Closeable {
       }
       throw new StorageException.Busy(
           ("NBD: %s; stop the process that uses the address, or choose another with --nbd"
-              + " or --socket")
+                  + " or --socket")
               .formatted(e.getMessage()));
     }
   }
@@ -179,8 +182,10 @@ public final class ServedPool implements Closeable {
     }
 
     @Override
-    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
-      var result = exports.withExclusiveAccess(volume, id -> clients().getOrDefault(id, List.of()), change);
+    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change)
+        throws IOException {
+      var result =
+          exports.withExclusiveAccess(volume, id -> clients().getOrDefault(id, List.of()), change);
       forgetIfGone(volume.name());
       return result;
     }
@@ -241,7 +246,8 @@ public final class ServedPool implements Closeable {
   /// A volume's URI on TCP, if enabled.
   Optional<String> tcpUri(String volume) {
     return nbdAddress()
-        .map(address -> "nbd://%s/%s".formatted(SocketAddressFormatter.format(address), encode(volume)));
+        .map(address ->
+            "nbd://%s/%s".formatted(SocketAddressFormatter.format(address), encode(volume)));
   }
 
   private static String encode(String name) {

@@ -1,8 +1,8 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
@@ -84,16 +84,19 @@ final class ServerEventPublisher implements MonitoringListener {
     var statuses = watch.statuses();
     var settings = poll.host().settings();
     var member =
-        new RegisteredSystem(settings, Optional.of(poll), poll::host, true, () -> {}, watch.commandOptions());
+        new RegisteredSystem(
+            settings, Optional.of(poll), poll::host, true, () -> {}, watch.commandOptions());
     if (poll instanceof PollResult.Success seen) {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
-    events.publish(ServerEventBus.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
+    events.publish(
+        ServerEventBus.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
   }
 
   /// The first poll is no news.
   private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyTarget commands) {
-    var live = seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
+    var live =
+        seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, ServerEventPublisher::version));
     var before = volumes.put(seen.system(), now);
     if (before == null || before.equals(now)) {
@@ -105,7 +108,8 @@ final class ServerEventPublisher implements MonitoringListener {
         .forEach(view -> events.publish(ServerEventBus.Type.VOLUME, view));
     before.forEach((uuid, was) -> {
       if (!now.containsKey(uuid)) {
-        events.publish(ServerEventBus.Type.VOLUME, new VolumeRemoved(seen.system(), uuid, was.name(), true));
+        events.publish(
+            ServerEventBus.Type.VOLUME, new VolumeRemoved(seen.system(), uuid, was.name(), true));
       }
     });
   }

@@ -21,7 +21,7 @@ import java.nio.file.Path;
 /// @param firstVolume the name of a new pool's first volume
 /// @param rest the REST listen address; port 0 selects a free port
 /// @param isConfigured whether errors should name configuration keys instead of command-line
-///     options
+///   options
 public record ServerOptions(
     Path directory,
     PoolFiles files,
@@ -77,7 +77,7 @@ public record ServerOptions(
     if (firstVolumeBytes <= 0 || firstVolumeBytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           ("invalid volume size of %d bytes; --volume-size must be a positive multiple of"
-              + " 512 bytes")
+                  + " 512 bytes")
               .formatted(firstVolumeBytes));
     }
   }

@@ -56,7 +56,9 @@ final class StartupBanner {
                     size,
                     pool.volumeCount(),
                     pool.snapshotCount());
-    return pool.readOnly() ? summary + "It is served read-only, without policies or monitoring.\n" : summary;
+    return pool.readOnly()
+        ? summary + "It is served read-only, without policies or monitoring.\n"
+        : summary;
   }
 
   private String location() {
@@ -81,7 +83,8 @@ final class StartupBanner {
     return server
         .initialLoginLink()
         .map(link ->
-            "WEB    http://%s%s  (one-time login link, valid for ten minutes)\n".formatted(rest(), link))
+            "WEB    http://%s%s  (one-time login link, valid for ten minutes)\n"
+                .formatted(rest(), link))
         .orElse("");
   }
 

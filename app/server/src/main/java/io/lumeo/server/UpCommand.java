@@ -2,11 +2,11 @@ package io.lumeo.server;
 
 import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.PoolFileOptions;
+import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServer;
@@ -154,7 +154,8 @@ final class UpCommand implements Callable<Integer> {
         throw new StorageException.OutOfSpace(
             "cannot write %s: its disk is full".formatted(own.file()));
       }
-      console.warn("policies, monitoring and auditing are disabled for this pool: " + e.getMessage());
+      console.warn(
+          "policies, monitoring and auditing are disabled for this pool: " + e.getMessage());
       return Optional.empty();
     }
   }

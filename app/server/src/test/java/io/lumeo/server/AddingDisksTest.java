@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.DatanodeStatus.DiskStatus;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -51,7 +51,8 @@ class BucketOverTlsTest {
         .credentials();
   }
 
-  private static List<ObjectStore.ObjectSummary> list(String url, Path trusted) throws StorageSystemException {
+  private static List<ObjectStore.ObjectSummary> list(String url, Path trusted)
+      throws StorageSystemException {
     var variables =
         Map.of(
             "AWS_ENDPOINT_URL",

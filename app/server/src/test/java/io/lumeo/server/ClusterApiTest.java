@@ -64,7 +64,8 @@ class ClusterApiTest {
     server =
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
-            served -> Optional.of(ManagementRuntime.open(file, configuration, environment, served)));
+            served ->
+                Optional.of(ManagementRuntime.open(file, configuration, environment, served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     document = new ApiDocument(api.send("GET", "/openapi.json", "").body());
@@ -93,7 +94,8 @@ class ClusterApiTest {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(operation.status());
     assertThat(
             document.flaws(
-                operation, new ServerFixture.Reply(response.statusCode(), type, "", response.body())))
+                operation,
+                new ServerFixture.Reply(response.statusCode(), type, "", response.body())))
         .isEmpty();
     return response.body().replaceAll("\\s", "");
   }
@@ -115,7 +117,11 @@ class ClusterApiTest {
     assertThat(ask("GET", "/snapshots/{snapshot}/explanation", "monday", ""))
         .contains("thick-clone");
     api.refused(
-        400, "unknown option 'copies'", "POST", SYSTEM + "/volumes", body.replace("replicas", "copies"));
+        400,
+        "unknown option 'copies'",
+        "POST",
+        SYSTEM + "/volumes",
+        body.replace("replicas", "copies"));
     api.refused(400, "unknown option", "POST", "/systems/served/volumes", body);
   }
 
@@ -284,7 +290,9 @@ class ClusterApiTest {
     cluster.nodes().stop(node.id());
     cluster
         .nodes()
-        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(clean, broken))));
+        .start(
+            JsonRecordMapper.with(
+                node, "role", JsonRecordMapper.with(role, "disks", List.of(clean, broken))));
 
     eventually(() ->
         api.list("/alerts?state=firing").stream()

@@ -23,9 +23,9 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -86,7 +86,8 @@ class ClusterBackupTest {
       Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
-      assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not reported");
+      assertThat(cluster.lumeo("cluster restore --no-wait"))
+          .contains("datanode-2 has not reported");
       assertThat(cluster.refused(ExitCode.USAGE, "cluster restore --without datanode-2"))
           .contains("--yes");
       cluster.lumeo("cluster restore --without datanode-9 --yes --no-wait");
@@ -187,8 +188,7 @@ class ClusterBackupTest {
       assertThat(LumeoInProcess.run(restore, directory).output())
           .contains("belongs to datanode datanode-2");
       BackupDirectories.delete(disk);
-      assertThat(LumeoInProcess.run(restore, directory).output())
-          .startsWith("restored 4 replicas");
+      assertThat(LumeoInProcess.run(restore, directory).output()).startsWith("restored 4 replicas");
       assertThat(LumeoInProcess.run(restore, directory).output()).contains("(4 already present)");
       cluster.nodes().start("datanode-1");
       assertThat(cluster.read("single", 0)).isEqualTo(7);
@@ -229,7 +229,9 @@ class ClusterBackupTest {
       await()
           .until(() -> {
             admin.call(master, new FileRequest.SealForEncoding(), TestTimeouts.HANG);
-            return admin.call(master, new FileRequest.GetHealth(id), TestTimeouts.HANG).erasureCodedBytes()
+            return admin
+                    .call(master, new FileRequest.GetHealth(id), TestTimeouts.HANG)
+                    .erasureCodedBytes()
                 > 0;
           });
       var located = admin.call(master, new FileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
@@ -244,8 +246,7 @@ class ClusterBackupTest {
           .contains("read 1 files", "passed");
 
       cluster.nodes().stop(fragments.getLast().current().getFirst().node());
-      assertThat(cluster.run("cluster backup --data DIR/other").output())
-          .contains("backup failed");
+      assertThat(cluster.run("cluster backup --data DIR/other").output()).contains("backup failed");
     }
   }
 
@@ -370,7 +371,8 @@ class ClusterBackupTest {
       cluster.nodes().stop("master-1");
       BackupDirectories.delete(node.dataDirectory());
       Files.move(directory.resolve("image"), node.dataDirectory());
-      BackupDirectories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
+      BackupDirectories.delete(
+          cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       cluster.nodes().start("master-1");
@@ -404,7 +406,8 @@ class ClusterBackupTest {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
       var address = cluster.nodes().layout().node(node).endpoint();
       var reports =
-          admin.call(address, new DatanodeRequest.InspectReplicas(List.of(pid)), Duration.ofMinutes(1));
+          admin.call(
+              address, new DatanodeRequest.InspectReplicas(List.of(pid)), Duration.ofMinutes(1));
       return reports.replicas().getFirst().state() == ReplicaState.COMPLETE;
     }
   }

@@ -6,19 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -135,8 +135,7 @@ class ClusterCommandsTest {
     cluster.lumeo("cluster maintenance %s --stop".formatted(spare));
     assertThat(cluster.lumeo("cluster decommission datanode-4"))
         .contains(
-            "is empty; stop it",
-            "cluster remove datanode-4 --dir " + cluster.nodes().directory());
+            "is empty; stop it", "cluster remove datanode-4 --dir " + cluster.nodes().directory());
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster remove datanode-4")).contains("--yes");
     cluster.nodes().stop("datanode-4");

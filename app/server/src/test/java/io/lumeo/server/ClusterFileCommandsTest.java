@@ -55,7 +55,8 @@ class ClusterFileCommandsTest {
         switch (request) {
           case DatanodeRequest.Read read when beyondRepair && node.equals("datanode-1") ->
               CompletableFuture.completedFuture(
-                  new DatanodeRequest.DataReply(MemorySegment.ofArray(new byte[read.lengthBytes()])));
+                  new DatanodeRequest.DataReply(
+                      MemorySegment.ofArray(new byte[read.lengthBytes()])));
           case FileRequest.ListSpans _ when beyondRepair ->
               ClusterException.<Record>failure(ClusterException.Code.NO_SPACE, "all is full");
           default -> service.handle(from, request);

@@ -10,14 +10,14 @@ import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.node.RequestInterceptor;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.RequestInterceptor;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -36,8 +36,8 @@ import java.util.stream.Gatherers;
 
 /// A real cluster in the test's process, with the commands and the driver that manage it.
 ///
-/// Give it a directory [io.lumeo.testing.TmpfsTempDirFactory]: a disk that other tests use can take seconds
-/// for a flush, and a replica is struck for that.
+/// Give it a directory [io.lumeo.testing.TmpfsTempDirFactory]: a disk that other tests use can take
+/// seconds for a flush, and a replica is struck for that.
 record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
   static final int BLOCK = 256 << 10;
   static final long EXTENT = 256L << 20;
@@ -47,9 +47,11 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return start(directory, masters, datanodes, RequestInterceptor.NONE);
   }
 
-  static ClusterFixture start(Path directory, int masters, int datanodes, RequestInterceptor interceptor)
+  static ClusterFixture start(
+      Path directory, int masters, int datanodes, RequestInterceptor interceptor)
       throws IOException, StorageSystemException {
-    var shape = new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var shape =
+        new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
     var layout = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     return of(InProcessCluster.start(layout, interceptor), directory);
   }
@@ -138,7 +140,8 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     try (var admin = AdminClient.open(nodes.credentials())) {
       for (var batch : changes.stream().gather(Gatherers.windowFixed(250)).toList()) {
         admin.call(
-            new AdminRequest.Submit(UUID.randomUUID().toString(), new ClusterVolumeChange.Batch(batch)));
+            new AdminRequest.Submit(
+                UUID.randomUUID().toString(), new ClusterVolumeChange.Batch(batch)));
       }
     }
   }

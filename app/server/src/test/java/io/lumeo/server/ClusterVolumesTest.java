@@ -14,10 +14,10 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -147,7 +147,8 @@ class ClusterVolumesTest {
     cluster.write("db", 0, 7);
     var fence = new Change.Activate(cluster.volume("db").uuid(), false);
     try (var _ = cluster.connect("db")) {
-      assertThatThrownBy(() -> cluster.apply(fence)).isInstanceOf(StorageSystemException.Busy.class);
+      assertThatThrownBy(() -> cluster.apply(fence))
+          .isInstanceOf(StorageSystemException.Busy.class);
     }
     cluster.awaitUnused("db");
 
@@ -257,7 +258,9 @@ class ClusterVolumesTest {
         .hasMessageContaining("held by audit");
     assertThatThrownBy(() ->
             cluster.submit(
-                List.of(new ClusterVolumeChange.RequireTags(uuid, tags), new ClusterVolumeChange.Delete(uuid))))
+                List.of(
+                    new ClusterVolumeChange.RequireTags(uuid, tags),
+                    new ClusterVolumeChange.Delete(uuid))))
         .as("the masters' own check, for a hold in the last moment")
         .hasMessageContaining("were modified concurrently");
   }
@@ -315,7 +318,9 @@ class ClusterVolumesTest {
 
     assertThat(cluster.system().delta(cluster.volume("tuesday").uuid(), monday))
         .isEqualTo(
-            new SnapshotDelta(List.of(new VolumeRange(5 * EXTENT, BLOCK)), List.of(new VolumeRange(BLOCK, BLOCK))));
+            new SnapshotDelta(
+                List.of(new VolumeRange(5 * EXTENT, BLOCK)),
+                List.of(new VolumeRange(BLOCK, BLOCK))));
   }
 
   @Test
@@ -374,7 +379,8 @@ class ClusterVolumesTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new InspectionReport(List.of(new InspectionReport.CheckOutcome("read", one[0] == 1, "")), List.of());
+    return new InspectionReport(
+        List.of(new InspectionReport.CheckOutcome("read", one[0] == 1, "")), List.of());
   }
 
   @Test

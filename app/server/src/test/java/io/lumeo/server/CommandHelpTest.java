@@ -2,11 +2,11 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
-import io.lumeo.common.json.Json;
-import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.cli.UsageLayout;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -20,14 +20,20 @@ class CommandHelpTest {
   void theRootHelpListsEveryCommandUnderATopic() {
     var help = root.getUsageMessage();
 
-    assertThat(help).containsSubsequence("Volumes:", "Protection:", "Monitoring:", "Cluster:", "Administration:");
-    assertThat(root.getSubcommands().keySet()).allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + "  "));
+    assertThat(help)
+        .containsSubsequence(
+            "Volumes:", "Protection:", "Monitoring:", "Cluster:", "Administration:");
+    assertThat(root.getSubcommands().keySet())
+        .allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + "  "));
   }
 
   @Test
   void summariesAreImperativeAndFitOnOneLine() {
-    assertThat(withSubcommands(root).map(command -> command.getCommandSpec().usageMessage().description()[0]))
-        .allSatisfy(summary -> assertThat(summary).hasSizeLessThanOrEqualTo(84).doesNotMatch("\\w+s\\b.*"));
+    assertThat(
+            withSubcommands(root)
+                .map(command -> command.getCommandSpec().usageMessage().description()[0]))
+        .allSatisfy(
+            summary -> assertThat(summary).hasSizeLessThanOrEqualTo(84).doesNotMatch("\\w+s\\b.*"));
   }
 
   @Test
@@ -37,18 +43,26 @@ class CommandHelpTest {
       assertThat(examples).as(command.getCommandSpec().qualifiedName()).isNotEmpty();
       assertThat(command.getUsageMessage()).endsWith(examples.getLast() + "\n");
       for (var example : examples) {
-        var arguments = LumeoCommand.expandArguments(example.substring("lumeo ".length()).split(" "));
-        assertThatCode(() -> commandLine(arguments).parseArgs(arguments)).as(example).doesNotThrowAnyException();
+        var arguments =
+            LumeoCommand.expandArguments(example.substring("lumeo ".length()).split(" "));
+        assertThatCode(() -> commandLine(arguments).parseArgs(arguments))
+            .as(example)
+            .doesNotThrowAnyException();
       }
     }
   }
 
   private static CommandLine commandLine(String... arguments) {
     var console = CliConsole.system();
-    return LumeoCommand.commandLine(console, Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()), arguments);
+    return LumeoCommand.commandLine(
+        console,
+        Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()),
+        arguments);
   }
 
   private static Stream<CommandLine> withSubcommands(CommandLine command) {
-    return Stream.concat(Stream.of(command), command.getSubcommands().values().stream().flatMap(CommandHelpTest::withSubcommands));
+    return Stream.concat(
+        Stream.of(command),
+        command.getSubcommands().values().stream().flatMap(CommandHelpTest::withSubcommands));
   }
 }

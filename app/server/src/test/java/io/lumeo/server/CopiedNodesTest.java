@@ -100,7 +100,8 @@ class CopiedNodesTest {
       var failures = new CopyOnWriteArrayList<Throwable>();
 
       try (var _ =
-          NodeSupervisor.start(NodeConfiguration.read(file, PeerIdentity.Role.DATANODE), failures::add)) {
+          NodeSupervisor.start(
+              NodeConfiguration.read(file, PeerIdentity.Role.DATANODE), failures::add)) {
         await().until(() -> cluster.run("cluster status").output().contains("duplicate identity"));
         assertThat(cluster.run("doctor").output()).contains("duplicate identity", ":19001");
         assertThat(cluster.read("db", 0)).isEqualTo(7);

@@ -25,7 +25,8 @@ class EarlyEventsTest {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
+                    ManagementRuntime.open(
+                        own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
       var events =
           URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))
               .toURL()

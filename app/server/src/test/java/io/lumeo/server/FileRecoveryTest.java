@@ -71,9 +71,11 @@ class FileRecoveryTest {
 
       restoreMaster(cluster);
       assertThat(cluster.lumeo("cluster restore"))
-          .contains("missing file: single/moved", "newer than the backup: ~segment-", "fragments of");
+          .contains(
+              "missing file: single/moved", "newer than the backup: ~segment-", "fragments of");
       try (var files = ClusterFileStore.open(admin)) {
-        assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("the data is gone");
+        assertThatThrownBy(() -> read(files, "single/junk"))
+            .hasMessageContaining("the data is gone");
         assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
             .contains("no span header refers to its data", "the segments are kept");
         files.delete("single/junk", FilePrecondition.NONE);
@@ -99,7 +101,8 @@ class FileRecoveryTest {
         }
         assertThat(files.head("coded/file").orElseThrow().metadata()).containsEntry("of", "test");
       }
-      assertThat(cluster.lumeo("cluster restore")).doesNotContain("ORPHAN", "newer than the backup");
+      assertThat(cluster.lumeo("cluster restore"))
+          .doesNotContain("ORPHAN", "newer than the backup");
     }
   }
 
@@ -158,7 +161,8 @@ class FileRecoveryTest {
 
   private void restoreMaster(ClusterFixture cluster) throws IOException {
     cluster.nodes().stop("master-1");
-    BackupDirectories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
+    BackupDirectories.delete(
+        cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
     var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
     assertThat(LumeoInProcess.run(command, directory).output()).contains("to the state of");
     cluster.nodes().start("master-1");

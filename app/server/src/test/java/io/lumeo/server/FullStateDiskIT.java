@@ -50,7 +50,8 @@ class FullStateDiskIT {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
+                    ManagementRuntime.open(
+                        own.file(), own.read(), ProcessEnvironment.real(), pool)));
     server.startManagement();
     return server;
   }
@@ -158,7 +159,8 @@ class FullStateDiskIT {
     }
   }
 
-  private static int ask(LumeoServer server, String method, String path, Object token) throws Exception {
+  private static int ask(LumeoServer server, String method, String path, Object token)
+      throws Exception {
     var uri =
         URI.create("http://127.0.0.1:%d/api/v1%s".formatted(server.restAddress().getPort(), path));
     try (var client = HttpClient.newHttpClient()) {
@@ -253,7 +255,9 @@ class FullStateDiskIT {
     try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), SecretRedactor.none())) {
       var witness = new AuditLogWriter(audit, now::get);
-      var viewer = new CallerIdentity("eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");
+      var viewer =
+          new CallerIdentity(
+              "eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");
       var refusal =
           new RequestAuditEvent(
               viewer,
@@ -278,8 +282,11 @@ class FullStateDiskIT {
           .asString()
           .contains("900 refusals before it were not recorded");
 
-      var operator = new CallerIdentity("ci", UserRole.OPERATOR, CallerIdentity.AuthMethod.TOKEN, "127.0.0.1");
-      var owner = new CallerIdentity("owner", UserRole.ADMINISTRATOR, CallerIdentity.AuthMethod.OWNER, "127.0.0.1");
+      var operator =
+          new CallerIdentity("ci", UserRole.OPERATOR, CallerIdentity.AuthMethod.TOKEN, "127.0.0.1");
+      var owner =
+          new CallerIdentity(
+              "owner", UserRole.ADMINISTRATOR, CallerIdentity.AuthMethod.OWNER, "127.0.0.1");
       for (var caller : List.of(operator, owner)) {
         witness.begin(caller, "volume.delete", List.of()).record(Collections.nCopies(100, refusal));
       }

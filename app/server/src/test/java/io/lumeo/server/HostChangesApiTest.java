@@ -64,7 +64,8 @@ class HostChangesApiTest {
     server =
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
-            served -> Optional.of(ManagementRuntime.open(file, configuration, surroundings(), served)));
+            served ->
+                Optional.of(ManagementRuntime.open(file, configuration, surroundings(), served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()
@@ -202,7 +203,9 @@ class HostChangesApiTest {
     assertThat(api.list(HOST + "/trash"))
         .singleElement()
         .satisfies(item ->
-            assertThat(item).containsEntry("originalName", "home-monday").containsKeys("until", "uuid"));
+            assertThat(item)
+                .containsEntry("originalName", "home-monday")
+                .containsKeys("until", "uuid"));
     api.refused(
         422, "stays in the trash until", "DELETE", HOST + "/trash/home-monday?dryRun=true", "");
     rehearsedAndDone("POST", HOST + "/trash/home-monday/restore", "");

@@ -95,12 +95,13 @@ class HostileLogTest {
     var records = lines.stream().map(line -> (Map<?, ?>) ServerFixture.tree(line)).toList();
     var messages = records.stream().map(record -> String.valueOf(record.get("message"))).toList();
     assertThat(messages)
-        .anyMatch(
-            message -> message.contains("cannot write audit event") && message.contains("users/" + FORGED))
+        .anyMatch(message ->
+            message.contains("cannot write audit event") && message.contains("users/" + FORGED))
         .anyMatch(message -> message.contains("user '" + FORGED))
         .anyMatch(message -> message.contains("X-Said"));
     assertThat(records)
-        .filteredOn(record -> String.valueOf(record.get("message")).contains("cannot write audit event"))
+        .filteredOn(
+            record -> String.valueOf(record.get("message")).contains("cannot write audit event"))
         .extracting(record -> (Object) record.get("request"))
         .hasSize(2)
         .doesNotContainNull()

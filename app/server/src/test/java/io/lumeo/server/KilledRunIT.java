@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.state.StateDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -71,7 +71,8 @@ class KilledRunIT {
     Files.createDirectories(state);
     try (var database = StateDatabase.open(state.resolve("state.db"))) {
       RunHistory.open(database)
-          .handledUpTo(RecurringTask.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
+          .handledUpTo(
+              RecurringTask.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
     }
   }
 

@@ -3,10 +3,10 @@ package io.lumeo.server;
 import static io.lumeo.server.ApiClient.object;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.helper.RootHelperServer;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.nbd.client.NbdClient;
@@ -266,7 +266,8 @@ class KilledTasksIT {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       try {
         return simulated.run(command);
       } catch (Ended ended) {

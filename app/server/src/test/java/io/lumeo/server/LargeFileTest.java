@@ -7,15 +7,15 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.store.JournaledExtentStore;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
@@ -76,7 +76,9 @@ class LargeFileTest {
 
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
     awaitCoded(file);
-    assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).as("full, except for less than one span").isBetween(1024 - 32, 1024);
+    assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks())
+        .as("full, except for less than one span")
+        .isBetween(1024 - 32, 1024);
 
     spoilAFragment(segmentAt(file, SIZE_BYTES - 1));
     var repair = cluster.run("client verify archive/large");
@@ -159,7 +161,8 @@ class LargeFileTest {
   private boolean isRefilled(List<String> nodes) throws Exception {
     for (var node : nodes) {
       var address = cluster.nodes().layout().node(node).endpoint();
-      var status = admin.call(address, new DatanodeRequest.InspectReplicas(List.of()), TIMEOUT).status();
+      var status =
+          admin.call(address, new DatanodeRequest.InspectReplicas(List.of()), TIMEOUT).status();
       var all = new DatanodeRequest.ListReplicas(status.incarnation(), 0, 0, 100);
       var replicas = admin.call(address, all, TIMEOUT).replicas();
       if (replicas.stream().filter(it -> it.state() == ReplicaState.COMPLETE).count() < SEGMENTS) {

@@ -78,7 +78,8 @@ class LoggingTest {
   /// As PostgreSQL's driver and the mail do.
   @Test
   void whatIsSaidToTheLogOfTheJdkIsToldToo() throws Exception {
-    var configuration = RepositoryPaths.path(Path.of("app/server/src/main/lumeo/logging.properties"));
+    var configuration =
+        RepositoryPaths.path(Path.of("app/server/src/main/lumeo/logging.properties"));
     var properties = new Properties();
     try (var text = Files.newBufferedReader(configuration)) {
       properties.load(text);

@@ -9,23 +9,22 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cli.pools.PoolFormatOptions;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.pools.ExportController;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.ExportController;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -92,7 +91,8 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   private static StorageSystem system(String name, Path dir) {
-    return new DirectoryPoolSystem(name, dir, dir.resolve("state"), InstantSource.system(), new Random());
+    return new DirectoryPoolSystem(
+        name, dir, dir.resolve("state"), InstantSource.system(), new Random());
   }
 
   private static byte[] content(LumeoServer server, String volume) throws IOException {
@@ -161,8 +161,8 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
-      throws IOException {
+  void nobodyWaitsForWhatADeletedVolumeStillHolds(
+      @TempDir(factory = TmpfsTempDirFactory.class) Path dir) throws IOException {
     var blocks = 17_000; // more than are given back in one step
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(dir), format)) {
@@ -243,7 +243,9 @@ class LumeoServerTest extends LumeoServerTestBase {
       server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
       write(server, "vol0", 2);
 
-      assertThat(NbdClient.list(tcp(server))).extracting(NbdExportInfo::name).containsExactly("vol0");
+      assertThat(NbdClient.list(tcp(server)))
+          .extracting(NbdExportInfo::name)
+          .containsExactly("vol0");
       assertThat(read(server, "s")).isEqualTo(1);
       try (var client = connect(server, "s")) {
         assertThat(client.isReadOnly()).isTrue();
@@ -314,7 +316,8 @@ class LumeoServerTest extends LumeoServerTestBase {
         assertBusy(() ->
             server
                 .volumes()
-                .rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE));
+                .rollBack(
+                    vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE));
         assertBusy(() -> server.volumes().resize(vol0(server), 1 << 20));
         server.volumes().resize(vol0(server), 11L << 30);
         assertThat(server.volumes().exports().getFirst().clients())
@@ -322,7 +325,9 @@ class LumeoServerTest extends LumeoServerTestBase {
             .anyMatch(address -> address.startsWith("127.0.0.1:"));
       }
       assertThat(read(server, "vol0")).isEqualTo(2);
-      server.volumes().rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE);
+      server
+          .volumes()
+          .rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE);
       assertThat(read(server, "vol0")).isEqualTo(1);
     }
   }
@@ -382,7 +387,8 @@ class LumeoServerTest extends LumeoServerTestBase {
       try (var export = opened.get()) {
         assertThat(export.device().sizeBytes()).isEqualTo(1 << 20);
         assertThatThrownBy(() ->
-                exports.withExclusiveAccess(volumes.get("old"), _ -> List.of("a client"), () -> "deleted"))
+                exports.withExclusiveAccess(
+                    volumes.get("old"), _ -> List.of("a client"), () -> "deleted"))
             .isInstanceOf(StorageException.Busy.class);
       }
     }
@@ -399,7 +405,9 @@ class LumeoServerTest extends LumeoServerTestBase {
       assertThatThrownBy(() -> exports.open("gone"))
           .isInstanceOf(StorageException.NotFound.class)
           .hasMessageContaining("in the trash");
-      assertThat(exports.<String>withExclusiveAccess(volumes.get("gone"), _ -> List.of(), () -> "free"))
+      assertThat(
+              exports.<String>withExclusiveAccess(
+                  volumes.get("gone"), _ -> List.of(), () -> "free"))
           .isEqualTo("free");
     }
   }
@@ -440,7 +448,8 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
 
     @Override
-    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change) throws IOException {
+    public <T> T runExclusively(ThinVolume volume, ExclusiveOperation<T> change)
+        throws IOException {
       var other =
           volumes.list().stream()
               .filter(each -> !each.isSnapshot() && !each.id().equals(volume.id()))
@@ -766,7 +775,9 @@ class LumeoServerTest extends LumeoServerTestBase {
   void aWriteThatWaitsForSpaceDoesNotKeepItFromStopping() throws Exception {
     var files = PoolFiles.in(directory);
     var patient = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
-    try (var volumes = ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, patient))) {
+    try (var volumes =
+        ThinVolumeManager.create(
+            files, new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, patient))) {
       volumes.createVolume("vol0", 8 << 20, Set.of(), null, null);
     }
     var server = start();

@@ -20,7 +20,9 @@ abstract class LumeoServerTestBase {
 
   static PoolFormatOptions format(String... words) {
     var format = new PoolFormatOptions();
-    new CommandLine(format).registerConverter(ByteSize.class, new ByteSize.Converter()).parseArgs(words);
+    new CommandLine(format)
+        .registerConverter(ByteSize.class, new ByteSize.Converter())
+        .parseArgs(words);
     return format;
   }
 

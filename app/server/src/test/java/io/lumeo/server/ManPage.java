@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.UsageLayout;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -44,8 +43,8 @@ final class ManPage {
     page.head("DESCRIPTION");
     page.paragraph(
         "The configuration consists of lumeo.yaml and the files in conf.d, in name order. Lists"
-+ " are concatenated and blocks are merged. Duplicate and unknown keys are errors."
-+ " lumeo config check reports all errors.");
+            + " are concatenated and blocks are merged. Duplicate and unknown keys are errors."
+            + " lumeo config check reports all errors.");
     page.head("KEYS");
     page.keys(schema);
     page.head("BLOCKS");
@@ -109,8 +108,8 @@ final class ManPage {
             page.item("lumeo " + name, String.join(" ", lines(command.getCommandSpec()))));
     page.options(lumeo.getCommandSpec());
     page.head("EXAMPLES");
-page.examples(lumeo.getCommandSpec());
-page.exitStatus();
+    page.examples(lumeo.getCommandSpec());
+    page.exitStatus();
     page.files();
     page.end(lumeo.getSubcommands().keySet().stream().map(name -> "lumeo-" + name).toList());
     return page.text.toString();
@@ -131,8 +130,8 @@ page.exitStatus();
       page.paragraph(line);
     }
     page.head("EXAMPLES");
-page.examples(spec);
-page.head("EXIT STATUS");
+    page.examples(spec);
+    page.head("EXIT STATUS");
     page.raw("See\n.BR lumeo (1).\n");
     page.end(List.of("lumeo"));
     return page.text.toString();
@@ -192,11 +191,18 @@ page.head("EXIT STATUS");
     raw(".PP\n.nf\n%s\n.fi\n".formatted(usage(command)));
     spec.positionalParameters().forEach(parameter -> item(parameter.paramLabel(), parameter));
     spec.options().stream()
-        .filter(ManPage::isItsOwn).forEach(option -> item(names(option), option));
-Arrays.stream(spec.usageMessage().footer()).forEach(this::paragraph);
-paragraph("Examples:"); examples(spec); }
+        .filter(ManPage::isItsOwn)
+        .forEach(option -> item(names(option), option));
+    Arrays.stream(spec.usageMessage().footer()).forEach(this::paragraph);
+    paragraph("Examples:");
+    examples(spec);
+  }
 
-private void examples(CommandSpec spec) { raw(".RS\n.nf\n%s\n.fi\n.RE\n".formatted(escaped(String.join("\n", UsageLayout.examples(spec))))); }
+  private void examples(CommandSpec spec) {
+    raw(
+        ".RS\n.nf\n%s\n.fi\n.RE\n"
+            .formatted(escaped(String.join("\n", UsageLayout.examples(spec)))));
+  }
 
   private void arguments(CommandSpec spec) {
     if (!spec.positionalParameters().isEmpty()) {
@@ -250,7 +256,9 @@ private void examples(CommandSpec spec) { raw(".RS\n.nf\n%s\n.fi\n.RE\n".formatt
 
   private void exitStatus() {
     head("EXIT STATUS");
-    for (var code : ExitCode.values()) { item(Integer.toString(code.code()), code.meaning()); }
+    for (var code : ExitCode.values()) {
+      item(Integer.toString(code.code()), code.meaning());
+    }
   }
 
   private void files() {

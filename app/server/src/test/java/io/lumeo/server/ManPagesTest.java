@@ -27,7 +27,8 @@ class ManPagesTest {
   private static Map<String, String> pages() throws IOException {
     var silent = new PrintWriter(Writer.nullWriter());
     var console =
-        new CliConsole(new BufferedReader(Reader.nullReader()), silent, silent, () -> false, "lumeo");
+        new CliConsole(
+            new BufferedReader(Reader.nullReader()), silent, silent, () -> false, "lumeo");
     // As for completion, so that every command is made.
     var pages =
         ManPage.all(

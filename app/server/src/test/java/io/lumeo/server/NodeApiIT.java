@@ -7,17 +7,17 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.TmpfsTempDirFactory;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.MemorySegment;
@@ -111,13 +111,17 @@ class NodeApiIT {
   @Order(1)
   void rulesAreSetInPartAndKeepLessOnlyWithConsent() {
     var rule = "/api/v1/rules?prefix=logs/";
-    admin(follower, "PUT", rule + "&keep_versions=forever&erasure_coding=6+3&erasure_coding_after=1h30m");
+    admin(
+        follower,
+        "PUT",
+        rule + "&keep_versions=forever&erasure_coding=6+3&erasure_coding_after=1h30m");
     assertThat(admin(follower, "PUT", rule + "&replicas=2"))
         .isEqualTo(
             """
             200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"erasure_coding":"6+3","erasure_coding_after":"90m","erasure_coding_min_bytes":0}
             """);
-    for (var error : List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {
+    for (var error :
+        List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {
       assertThat(admin(follower, "PUT", rule + "&" + error)).as(error).startsWith("400");
     }
     assertThat(admin(follower, "PUT", "/api/v1/rules?replicas=1")).startsWith("400");
@@ -369,7 +373,8 @@ class NodeApiIT {
     planted.put("datanode-2", new DatanodeStats("datanode-2", false, "", 0, 0, 0, 0));
     planted.put(
         DATANODE,
-        new DatanodeStats(DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
+        new DatanodeStats(
+            DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
       var status = new AdminRequest.GetStatus(false);
       await()
@@ -415,7 +420,8 @@ class NodeApiIT {
 
   private Repaired repaired() throws IOException {
     try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      var status = client.call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
+      var status =
+          client.call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
       return new Repaired(status.masters().term(), status.healing().repairedReplicas());
     }
   }

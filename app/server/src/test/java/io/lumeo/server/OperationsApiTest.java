@@ -76,7 +76,8 @@ class OperationsApiTest {
             ServerOptions.onFreePorts(dir),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
+                    ManagementRuntime.open(
+                        own.file(), own.read(), ProcessEnvironment.real(), pool)));
     running = Optional.of(server);
     server.startManagement();
     await().until(() -> field(get("/systems").getFirst(), "state").equals("ok"));
@@ -179,7 +180,9 @@ class OperationsApiTest {
     volume("seen-at-once");
     assertThat(get("/systems/local/volumes"))
         .anySatisfy(volume -> {
-          assertThat(volume).containsEntry("name", "seen-at-once").containsEntry("isManaged", false);
+          assertThat(volume)
+              .containsEntry("name", "seen-at-once")
+              .containsEntry("isManaged", false);
           assertThat(volume).containsEntry("sizeBytes", 1L << 20);
         });
   }

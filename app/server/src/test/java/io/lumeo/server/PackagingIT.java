@@ -54,7 +54,8 @@ class PackagingIT {
     var text = Files.readString(UNITS.resolve(name)).replace("/usr/lib/lumeo/bin", bin);
     var unit = Files.writeString(directory.resolve(name.replace("@", "@one")), text);
 
-    var verified = ExternalTool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
+    var verified =
+        ExternalTool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
 
     assertThat(verified.stderr()).doesNotContain("lumeofs-");
     checkExposure(unit, 16);

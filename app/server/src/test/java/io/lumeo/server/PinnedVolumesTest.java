@@ -37,7 +37,8 @@ class PinnedVolumesTest {
 
       assertThat(cluster.lumeo("volume show hot")).containsPattern("pinned: +yes");
       await()
-          .until(() -> new DatanodeStatus.TierUsage(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
+          .until(
+              () -> new DatanodeStatus.TierUsage(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("next", "256M"));
       assertThat(cluster.read("hot", 0)).isEqualTo(1);
 
@@ -52,12 +53,20 @@ class PinnedVolumesTest {
     var role = (NodeConfiguration.DatanodeConfig) node.role();
     var disks =
         List.of(
-            role.disks().getFirst(), new NodeConfiguration.DiskConfig("fast", directory, bytes, true));
+            role.disks().getFirst(),
+            new NodeConfiguration.DiskConfig("fast", directory, bytes, true));
     cluster.nodes().stop(node.id());
-    cluster.nodes().start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
+    cluster
+        .nodes()
+        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
   }
 
   private static DatanodeStatus.@Nullable TierUsage tier(AdminClient admin) throws IOException {
-    return admin.call(new AdminRequest.GetStatus(false)).datanodes().getFirst().status().performance();
+    return admin
+        .call(new AdminRequest.GetStatus(false))
+        .datanodes()
+        .getFirst()
+        .status()
+        .performance();
   }
 }

@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +59,8 @@ class RollingUpgradeTest {
                 .extracting(NodeView::version)
                 .containsOnly(SoftwareVersion.CURRENT.toString()));
     assertThat(cluster.lumeo("cluster status")).contains("version:  " + SoftwareVersion.CURRENT);
-    assertThat(cluster.lumeo("cluster upgrade")).contains("every node runs " + SoftwareVersion.CURRENT);
+    assertThat(cluster.lumeo("cluster upgrade"))
+        .contains("every node runs " + SoftwareVersion.CURRENT);
 
     var dry = cluster.run("cluster upgrade --all --dry-run");
     assertThat(dry.exitCode()).isEqualTo(ExitCode.WOULD_CHANGE.code());
@@ -74,7 +75,8 @@ class RollingUpgradeTest {
             step -> {
               var node = cluster.administration().node(step.node());
               assertThat(node.mode())
-                  .isEqualTo(step.role() == PeerIdentity.Role.DATANODE ? NodeMode.MAINTENANCE : null);
+                  .isEqualTo(
+                      step.role() == PeerIdentity.Role.DATANODE ? NodeMode.MAINTENANCE : null);
               leaders.add(node.leader());
               restart(step);
             },
@@ -132,7 +134,8 @@ class RollingUpgradeTest {
     var upgrade = upgrade(this::restart, TestTimeouts.HANG, () -> !restarted.isEmpty());
     var plan = upgrade.plan(true);
 
-    assertThatThrownBy(() -> upgrade.run(plan)).hasCauseInstanceOf(StorageSystemException.Cancelled.class);
+    assertThatThrownBy(() -> upgrade.run(plan))
+        .hasCauseInstanceOf(StorageSystemException.Cancelled.class);
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
   }

@@ -70,7 +70,8 @@ final class ServerFixture implements AutoCloseable {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
+                    ManagementRuntime.open(
+                        own.file(), own.read(), ProcessEnvironment.real(), pool)));
     owner = "Bearer " + Files.readString(directory.resolve("token")).strip();
     server.startManagement();
   }
@@ -267,7 +268,8 @@ final class ServerFixture implements AutoCloseable {
     var uuid = makeVolume("db");
     makeVolume("old");
     create("DELETE", "/api/v1/systems/local/volumes/old", "");
-    create("POST", "/api/v1/systems/local/snapshots", "{\"name\": \"db-empty\", \"origin\": \"db\"}");
+    create(
+        "POST", "/api/v1/systems/local/snapshots", "{\"name\": \"db-empty\", \"origin\": \"db\"}");
     fill("db", 4096);
     create(
         "POST",

@@ -194,7 +194,12 @@ class ThirdPartyDriverTest {
     var wanted =
         "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"%s\", \"pool\": \"lower\"%s}";
     var lower = wanted.formatted("rack", "");
-    api.refused(404, "does not exist; configured systems", "POST", "/migrations", wanted.formatted("/tmp/x", ""));
+    api.refused(
+        404,
+        "does not exist; configured systems",
+        "POST",
+        "/migrations",
+        wanted.formatted("/tmp/x", ""));
     api.refused(400, "before", "POST", "/migrations", wanted.formatted("rack", ", \"before\": []"));
     var path = "/migrations/" + api.ask("POST", "/migrations", lower).get("id");
     api.refused(422, "finish or cancel that migration first", "POST", "/migrations", lower);
@@ -254,7 +259,8 @@ class ThirdPartyDriverTest {
         "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"rack\", \"pool\": \"%s\"}";
     var start = "/migrations?dryRun=true";
     api.refused(422, "already in that pool", "POST", start, wanted.formatted("upper"));
-    assertThat(api.ask("POST", start, wanted.formatted("lower"))).containsEntry("result", "dry-run");
+    assertThat(api.ask("POST", start, wanted.formatted("lower")))
+        .containsEntry("result", "dry-run");
     assertThat(api.list("/policies")).isEmpty();
     assertThat(rack().contents().volumes()).hasSize(1);
 
@@ -291,7 +297,8 @@ class ThirdPartyDriverTest {
     var own = "{\"system\": \"own\"}";
 
     assertThat(as("operator", copy, own).statusCode()).isEqualTo(403);
-    api.refused(404, "does not exist; configured systems", "POST", copy, "{\"system\": \"/tmp/backup\"}");
+    api.refused(
+        404, "does not exist; configured systems", "POST", copy, "{\"system\": \"/tmp/backup\"}");
     api.refused(422, "several pools", "POST", copy, "{\"system\": \"rack\"}");
     assertThat(api.ask("POST", copy + "?dryRun=true", own)).containsEntry("result", "dry-run");
     assertThat(api.list("/systems/own/snapshots")).isEmpty();
@@ -530,7 +537,8 @@ class ThirdPartyDriverTest {
     server =
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
-            served -> Optional.of(ManagementRuntime.open(file, configuration, environment(), served)));
+            served ->
+                Optional.of(ManagementRuntime.open(file, configuration, environment(), served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()

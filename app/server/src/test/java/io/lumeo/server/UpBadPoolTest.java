@@ -67,7 +67,9 @@ class UpBadPoolTest {
 
     int ended =
         LumeoCommand.commandLine(
-                console, Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()), words)
+                console,
+                Main.entries(ProcessEnvironment.real(), console, new GracefulShutdownHook()),
+                words)
             .execute(words);
 
     assertThat(err.toString()).startsWith("lumeo: ").contains(message).hasLineCount(1);

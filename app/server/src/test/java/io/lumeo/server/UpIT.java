@@ -140,8 +140,8 @@ class UpIT {
               new LumeoProcess.Outcome(
                   7,
                   ("lumeo: cannot reach the server for %s because it runs in another"
-                      + " network namespace; run this command under 'nsenter --net --target"
-                      + " %d'%n")
+                          + " network namespace; run this command under 'nsenter --net --target"
+                          + " %d'%n")
                       .formatted(directory, up.pid())));
     }
     assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();

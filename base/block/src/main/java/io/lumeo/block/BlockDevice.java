@@ -88,7 +88,7 @@ public interface BlockDevice extends Closeable {
   /// consistent only if there are no concurrent writes.
   ///
   /// @throws IOException if the range is outside the device, its allocation cannot be read, or the
-  ///     visitor throws
+  ///   visitor throws
   void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException;
 
   /// Like [#read], but only if it can complete without waiting for the disk, a lock or free space.

@@ -40,7 +40,8 @@ final class DeviceLock implements Closeable {
   }
 
   /// @param ownLoopDevice a loop device backed by that file that the caller has already opened
-  private static DeviceLock acquire(Path path, @Nullable DeviceNumber ownLoopDevice) throws IOException {
+  private static DeviceLock acquire(Path path, @Nullable DeviceNumber ownLoopDevice)
+      throws IOException {
     var descriptor = new NativeFileHandle(path, LinuxSyscalls.O_RDONLY);
     try {
       return new DeviceLock(descriptor, lock(descriptor, ownLoopDevice));
@@ -56,8 +57,8 @@ final class DeviceLock implements Closeable {
     return lock(descriptor, null);
   }
 
-  /// Like [#lock(NativeFileHandle)], but also claims a block device that was opened without `O_EXCL`, so
-  /// that the kernel cannot modify it while it is read.
+  /// Like [#lock(NativeFileHandle)], but also claims a block device that was opened without
+  /// `O_EXCL`, so that the kernel cannot modify it while it is read.
   static @Nullable DeviceLock lockAndClaim(NativeFileHandle descriptor) throws IOException {
     var related = lock(descriptor);
     try {
@@ -68,8 +69,8 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  private static @Nullable DeviceLock lock(NativeFileHandle descriptor, @Nullable DeviceNumber ownLoopDevice)
-      throws IOException {
+  private static @Nullable DeviceLock lock(
+      NativeFileHandle descriptor, @Nullable DeviceNumber ownLoopDevice) throws IOException {
     int result = descriptor.lock(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB);
     if (result == -Errno.EAGAIN) {
       throw new StorageException.Busy(
@@ -91,8 +92,8 @@ final class DeviceLock implements Closeable {
   /// modify the same metadata.
   ///
   /// @throws StorageException.Busy if such a loop device is already in use
-  private static @Nullable DeviceLock claimLoopDevices(Path file, @Nullable DeviceNumber ownLoopDevice)
-      throws IOException {
+  private static @Nullable DeviceLock claimLoopDevices(
+      Path file, @Nullable DeviceNumber ownLoopDevice) throws IOException {
     DeviceLock claimed = null;
     try {
       for (var device : LoopDevice.backedBy(file)) {
@@ -124,7 +125,8 @@ final class DeviceLock implements Closeable {
   private static @Nullable DeviceLock claim(
       Path device, DeviceNumber number, @Nullable DeviceLock others) throws IOException {
     try {
-      return new DeviceLock(new NativeFileHandle(device, LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_EXCL), others);
+      return new DeviceLock(
+          new NativeFileHandle(device, LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_EXCL), others);
     } catch (StorageException.Denied denied) {
       var use = new DeviceHolderFinder().describeKernelUse(device, number);
       if (use.isPresent()) {
@@ -134,12 +136,13 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  private static @Nullable DeviceLock lockBackingFile(Path loopDevice, DeviceNumber number, Path backing)
-      throws IOException {
+  private static @Nullable DeviceLock lockBackingFile(
+      Path loopDevice, DeviceNumber number, Path backing) throws IOException {
     try {
       return acquire(backing, number);
     } catch (StorageException.Busy e) {
-      throw new StorageException.Busy("%s is backed by a locked file: %s".formatted(loopDevice, e.getMessage()));
+      throw new StorageException.Busy(
+          "%s is backed by a locked file: %s".formatted(loopDevice, e.getMessage()));
     } catch (StorageException.NotFound _) {
       return null; // deleted or not visible here, so it cannot be opened by name
     }

@@ -66,7 +66,8 @@ public final class FileDevice implements BlockDevice {
   private volatile boolean supportsNoWait = true;
   private volatile boolean supportsDsync = true;
 
-  private FileDevice(NativeFileHandle descriptor, boolean readOnly, boolean regular, long sizeBytes) {
+  private FileDevice(
+      NativeFileHandle descriptor, boolean readOnly, boolean regular, long sizeBytes) {
     this.descriptor = descriptor;
     this.readOnly = readOnly;
     this.regular = regular;
@@ -78,7 +79,7 @@ public final class FileDevice implements BlockDevice {
   ///
   /// @throws StorageException.NotFound if the path does not exist
   /// @throws StorageException.Busy if it is a block device that is mounted, part of an active
-  ///     volume, or already claimed
+  ///   volume, or already claimed
   /// @throws StorageException.InvalidArgument if it is another type of file, such as a directory
   public static FileDevice open(Path path, AccessMode access) throws IOException {
     return of(new NativeFileHandle(path, flags(access)), access);
@@ -99,7 +100,9 @@ public final class FileDevice implements BlockDevice {
 
   private static int flags(AccessMode access) {
     // Without O_CREAT, O_EXCL claims a block device and means nothing for a file: open(2).
-    return access == AccessMode.READ_ONLY ? LinuxSyscalls.O_RDONLY : LinuxSyscalls.O_RDWR | LinuxSyscalls.O_EXCL;
+    return access == AccessMode.READ_ONLY
+        ? LinuxSyscalls.O_RDONLY
+        : LinuxSyscalls.O_RDWR | LinuxSyscalls.O_EXCL;
   }
 
   /// Creates and opens a sparse file of `sizeBytes` with mode 0600. Its directory entry is durable
@@ -113,7 +116,10 @@ public final class FileDevice implements BlockDevice {
           "cannot create a file of %d bytes; the size must be 0 or more".formatted(sizeBytes));
     }
     var device =
-        of(new NativeFileHandle(path, LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_EXCL), AccessMode.READ_WRITE);
+        of(
+            new NativeFileHandle(
+                path, LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_EXCL),
+            AccessMode.READ_WRITE);
     try {
       device.extend(sizeBytes);
       syncDirectoryOf(path);
@@ -150,8 +156,7 @@ public final class FileDevice implements BlockDevice {
       }
       if (type != REGULAR_FILE && type != BLOCK_DEVICE) {
         throw new StorageException.InvalidArgument(
-            "%s is neither a regular file nor a block device"
-                .formatted(descriptor.path()));
+            "%s is neither a regular file nor a block device".formatted(descriptor.path()));
       }
       return new FileDevice(
           descriptor, access == AccessMode.READ_ONLY, type == REGULAR_FILE, sizeOf(descriptor));
@@ -403,7 +408,8 @@ public final class FileDevice implements BlockDevice {
   public void allocate(long offset, long lengthBytes) throws IOException {
     checkWritable();
     checkRange(offset, lengthBytes);
-    supportsAllocate = supportsAllocate && (!regular || fallocate(0, "allocate", offset, lengthBytes));
+    supportsAllocate =
+        supportsAllocate && (!regular || fallocate(0, "allocate", offset, lengthBytes));
   }
 
   private static long alignUp(long offset) {
@@ -416,14 +422,17 @@ public final class FileDevice implements BlockDevice {
 
   /// Punches a hole; returns false if the host does not support it.
   private boolean punch(long offset, long lengthBytes) throws IOException {
-    supportsPunchHole = supportsPunchHole && fallocate(LinuxSyscalls.FALLOC_FL_PUNCH_HOLE, "discard", offset, lengthBytes);
+    supportsPunchHole =
+        supportsPunchHole
+            && fallocate(LinuxSyscalls.FALLOC_FL_PUNCH_HOLE, "discard", offset, lengthBytes);
     return supportsPunchHole;
   }
 
   /// Zeroes the range and keeps it allocated; returns false if the host does not support it.
   private boolean zeroRange(long offset, long lengthBytes) throws IOException {
     supportsZeroRange =
-        supportsZeroRange && fallocate(LinuxSyscalls.FALLOC_FL_ZERO_RANGE, "zero", offset, lengthBytes);
+        supportsZeroRange
+            && fallocate(LinuxSyscalls.FALLOC_FL_ZERO_RANGE, "zero", offset, lengthBytes);
     return supportsZeroRange;
   }
 

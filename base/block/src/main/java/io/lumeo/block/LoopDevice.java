@@ -21,7 +21,8 @@ final class LoopDevice {
     return wholeBackingFile(BLOCK_DEVICES, number);
   }
 
-  static Optional<Path> wholeBackingFile(Path blockDevices, DeviceNumber number) throws IOException {
+  static Optional<Path> wholeBackingFile(Path blockDevices, DeviceNumber number)
+      throws IOException {
     var loop = blockDevices.resolve(number.toString()).resolve("loop");
     try {
       return isZero(loop.resolve("offset")) && isZero(loop.resolve("sizelimit"))

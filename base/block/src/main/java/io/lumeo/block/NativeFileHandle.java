@@ -24,7 +24,8 @@ class NativeFileHandle {
 
   /// The file that closed handles refer to. It stays open, so that closing never needs a new
   /// descriptor.
-  private static final int CLOSED_PLACEHOLDER = LinuxSyscalls.open("/", LinuxSyscalls.O_PATH | LinuxSyscalls.O_CLOEXEC, 0);
+  private static final int CLOSED_PLACEHOLDER =
+      LinuxSyscalls.open("/", LinuxSyscalls.O_PATH | LinuxSyscalls.O_CLOEXEC, 0);
 
   private final int fd;
   private final Path path;
@@ -46,7 +47,9 @@ class NativeFileHandle {
   /// Opens `openPath`, but uses `path` in messages.
   private NativeFileHandle(Path path, Path openPath, int flags) throws IOException {
     int opened =
-        (int) retryOnEintr(() -> LinuxSyscalls.open(openPath.toString(), flags | LinuxSyscalls.O_CLOEXEC, 0600));
+        (int)
+            retryOnEintr(() ->
+                LinuxSyscalls.open(openPath.toString(), flags | LinuxSyscalls.O_CLOEXEC, 0600));
     if (opened < 0) {
       throw opened == -Errno.EBUSY ? busyError(path) : openError(path, -opened);
     }
@@ -58,7 +61,8 @@ class NativeFileHandle {
   /// Names the device's user if possible, and otherwise falls back to a generic message.
   private static StorageException busyError(Path path) {
     try {
-      return new StorageException.Busy(new DeviceHolderFinder().describe(path, DeviceNumber.at(path)));
+      return new StorageException.Busy(
+          new DeviceHolderFinder().describe(path, DeviceNumber.at(path)));
     } catch (IOException e) {
       var busy = new StorageException.Busy(DeviceHolderFinder.describeUnknownUse(path));
       busy.addSuppressed(e);
@@ -72,8 +76,7 @@ class NativeFileHandle {
           new StorageException.NotFound(
               "cannot open %s: no such file; check the path".formatted(path));
       case Errno.ENAMETOOLONG ->
-          new StorageException.InvalidArgument(
-              "cannot open the file: its path is too long");
+          new StorageException.InvalidArgument("cannot open the file: its path is too long");
       case Errno.EEXIST ->
           new StorageException.AlreadyExists(
               "cannot create %s: it already exists; choose another path".formatted(path));
@@ -175,7 +178,9 @@ class NativeFileHandle {
 
   int truncate(long sizeBytes) {
     try {
-      return begin() ? (int) retryOnEintr(() -> LinuxSyscalls.ftruncate(fd, sizeBytes)) : -Errno.EBADF;
+      return begin()
+          ? (int) retryOnEintr(() -> LinuxSyscalls.ftruncate(fd, sizeBytes))
+          : -Errno.EBADF;
     } finally {
       end();
     }

@@ -135,7 +135,8 @@ public abstract sealed class StorageException extends IOException implements Pro
                       owner.equals(ROOT) ? ROOT : owner + " or as root"));
         }
       }
-      return new Denied("permission denied for %s; run this as its owner or as root".formatted(file));
+      return new Denied(
+          "permission denied for %s; run this as its owner or as root".formatted(file));
     }
 
     private static @Nullable PosixFileAttributes attributes(Path file) {

@@ -74,12 +74,13 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if the path is not a directory
   /// @throws StorageException.Denied if the path contains an untrusted link or is replaced
-  ///     concurrently
+  ///   concurrently
   /// @throws IOException if it is missing or cannot be opened
   public static TrustedDirectory open(Path path) throws IOException {
     var named = Files.readAttributes(path, PosixFileAttributes.class);
     if (!named.isDirectory()) {
-      throw new StorageException.InvalidArgument(path + " is not a directory; specify a pool's directory");
+      throw new StorageException.InvalidArgument(
+          path + " is not a directory; specify a pool's directory");
     }
     var real = resolve(path.toAbsolutePath(), named.owner(), new ArrayList<>());
     return of(path, descend(real), named, false);
@@ -100,8 +101,8 @@ public final class TrustedDirectory implements Closeable {
     return open(path);
   }
 
-  /// Like [#openOrCreate], for a directory that root shares with a service: each new directory gets the
-  /// owner of its parent, who could not use it otherwise.
+  /// Like [#openOrCreate], for a directory that root shares with a service: each new directory gets
+  /// the owner of its parent, who could not use it otherwise.
   ///
   /// @throws IOException if it is untrusted or cannot be created or opened
   public static TrustedDirectory openOrCreateForOwner(Path path) throws IOException {
@@ -168,20 +169,19 @@ public final class TrustedDirectory implements Closeable {
   /// Checks that no other user can replace the caller's files. Group permissions are not checked.
   ///
   /// @throws StorageException.Denied if another user owns the directory, or it is world-writable
-  ///     without the sticky bit
+  ///   without the sticky bit
   public void requireOwnedByCaller() throws IOException {
     var owner = foreignOwner();
     if (owner.isPresent()) {
       throw new StorageException.Denied(
           ("%s belongs to user %s, who can replace every file in it; run this as that user,"
-              + " or take ownership with 'chown -R'")
+                  + " or take ownership with 'chown -R'")
               .formatted(path, owner.get()));
     }
     if (attributes.permissions().contains(OTHERS_WRITE)
         && ((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0) {
       throw new StorageException.Denied(
-          "any user can replace the files in %1$s; fix this with 'chmod o-w %1$s'"
-              .formatted(path));
+          "any user can replace the files in %1$s; fix this with 'chmod o-w %1$s'".formatted(path));
     }
   }
 
@@ -252,7 +252,8 @@ public final class TrustedDirectory implements Closeable {
   public byte[] readOwnedByCaller(String name, int maxBytes) throws IOException {
     var found = requireFile(name, requireOwnedByCaller(name));
     requireUnshared(name, found);
-    try (var file = FileDevice.openVerified(path.resolve(name), found, FileDevice.AccessMode.READ_ONLY);
+    try (var file =
+            FileDevice.openVerified(path.resolve(name), found, FileDevice.AccessMode.READ_ONLY);
         var arena = Arena.ofConfined()) {
       var content = arena.allocate(checkSize(maxBytes, name, file.sizeBytes()));
       file.read(0, content);
@@ -417,7 +418,7 @@ public final class TrustedDirectory implements Closeable {
         if (!isTrusted(found, owner)) {
           throw new StorageException.Denied(
               ("refusing to follow %s: it is a link owned by user %s to a directory owned"
-                  + " by user %s; specify the directory itself")
+                      + " by user %s; specify the directory itself")
                   .formatted(real, found.owner().getName(), owner.getName()));
         }
         followed.add(real);

@@ -62,8 +62,7 @@ class DeviceHolderFinderTest {
   void swapSpaceIsNamed() throws IOException {
     write("proc/swaps", "Filename Type Size Used Priority\n" + device + " partition 1 0 -2\n");
     assertThat(use())
-        .isEqualTo(
-            "%s is in use: it is swap space; disable it with 'swapoff %s'", device, device);
+        .isEqualTo("%s is in use: it is swap space; disable it with 'swapoff %s'", device, device);
   }
 
   @Test

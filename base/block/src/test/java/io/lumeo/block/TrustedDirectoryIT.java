@@ -23,7 +23,8 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
       assertThatThrownBy(() -> directory.readOwnedByCaller("file", 3))
           .hasMessageContaining("larger than 3 bytes");
       Files.setAttribute(file, "unix:uid", OTHER_USER);
-      assertThatThrownBy(() -> directory.readOwnedByCaller("file", 4)).isInstanceOf(StorageException.class);
+      assertThatThrownBy(() -> directory.readOwnedByCaller("file", 4))
+          .isInstanceOf(StorageException.class);
     }
   }
 
@@ -48,7 +49,8 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
       assertThat(directory.read("file", 0)).isEmpty();
       assertThat(directory.foreignOwner()).hasValue(String.valueOf(OWNER));
       assertDenied(directory::requireOwnedByCaller, pool + " belongs to user " + OWNER);
-      assertDenied(() -> directory.requireOwnedByCaller("file"), file + " belongs to user " + OWNER);
+      assertDenied(
+          () -> directory.requireOwnedByCaller("file"), file + " belongs to user " + OWNER);
     }
   }
 

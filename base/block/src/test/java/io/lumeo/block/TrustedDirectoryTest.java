@@ -20,7 +20,8 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
 
       assertThat(directory.read("file", 4)).asString(UTF_8).isEqualTo("text");
-      assertThatThrownBy(() -> directory.read("file", 3)).hasMessageContaining("larger than 3 bytes");
+      assertThatThrownBy(() -> directory.read("file", 3))
+          .hasMessageContaining("larger than 3 bytes");
       try (var device = directory.openDevice("file", READ_WRITE)) {
         assertThat(device.sizeBytes()).isEqualTo(4);
         assertThat(device.path()).isEqualTo(file);

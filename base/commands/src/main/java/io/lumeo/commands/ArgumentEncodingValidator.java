@@ -20,7 +20,8 @@ final class ArgumentEncodingValidator {
       if (!charset.newEncoder().canEncode(argument)) {
         throw new HostCommandException.NotStarted(
             "cannot run %s: argument %s cannot be encoded in %s; start Lumeo with LC_ALL=C.UTF-8"
-                .formatted(arguments.getFirst(), ShellQuoter.quoteIfNeeded(argument), charset.name()));
+                .formatted(
+                    arguments.getFirst(), ShellQuoter.quoteIfNeeded(argument), charset.name()));
       }
     }
   }

@@ -28,10 +28,7 @@ final class BoundedOutputCapture {
   private BoundedOutputCapture(InputStream output, int limitBytes, BooleanSupplier isAlive) {
     this.limitBytes = limitBytes;
     this.reader =
-        Thread.ofPlatform()
-            .daemon()
-            .name("command output")
-            .unstarted(() -> drain(output, isAlive));
+        Thread.ofPlatform().daemon().name("command output").unstarted(() -> drain(output, isAlive));
   }
 
   /// Starts capturing.

@@ -6,11 +6,11 @@ import java.time.Duration;
 ///
 /// @param exitCode 0 to 255; 128 + n if it was killed by signal n
 /// @param stdout decoded as UTF-8, with U+FFFD for malformed bytes; one character per byte for a
-///     binary command
+///   binary command
 /// @param stderr decoded as UTF-8
 /// @param duration the elapsed time, including process startup
 /// @param truncated whether an output is incomplete: it exceeded the limit, could not be read, or
-///     was not consumed by its sink within one timeout after the exit
+///   was not consumed by its sink within one timeout after the exit
 public record CommandResult(
     int exitCode, String stdout, String stderr, Duration duration, boolean truncated) {
 

@@ -18,9 +18,10 @@ public interface CommandRunner {
   /// Runs a command to completion. Any exit status is returned; the caller decides which ones are
   /// failures.
   ///
-  /// @throws HostCommandException if the command cannot be started, times out, or the host is unreachable
+  /// @throws HostCommandException if the command cannot be started, times out, or the host is
+  ///   unreachable
   /// @throws InterruptedException if the thread is interrupted; the command and its descendants are
-  ///     terminated first
+  ///   terminated first
   CommandResult run(HostCommand command) throws HostCommandException, InterruptedException;
 
   /// Prefetches independent commands. Where each would cost a round trip or a `sudo`, they run now
@@ -28,7 +29,8 @@ public interface CommandRunner {
   ///
   /// @throws HostCommandException if the batch cannot be run
   /// @throws InterruptedException if the thread is interrupted
-  default CommandRunner prefetch(List<HostCommand> commands) throws HostCommandException, InterruptedException {
+  default CommandRunner prefetch(List<HostCommand> commands)
+      throws HostCommandException, InterruptedException {
     return this;
   }
 }

@@ -58,7 +58,7 @@ record CommandWrapper(HostCommand command, boolean sudo) {
     } catch (HostCommandException.TimedOut stillRunning) {
       throw new HostCommandException.Stuck(
           ("%s on %s timed out after %d s and cannot be killed; check for a suspended or"
-              + " missing device before changing anything on that host")
+                  + " missing device before changing anything on that host")
               .formatted(command.toShortString(), run.host(), seconds()));
     }
   }
@@ -83,7 +83,9 @@ record CommandWrapper(HostCommand command, boolean sudo) {
     var stderr = result.stderr();
     return switch (result.exitCode()) {
       case NOT_FOUND, NOT_EXECUTABLE ->
-          stderr.contains("timeout: ") || stderr.contains("env: ") || (sudo && stderr.contains("sudo: "));
+          stderr.contains("timeout: ")
+              || stderr.contains("env: ")
+              || (sudo && stderr.contains("sudo: "));
       case 1 -> sudo && stderr.startsWith("sudo: ");
       default -> false;
     };

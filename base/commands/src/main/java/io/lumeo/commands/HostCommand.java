@@ -39,7 +39,7 @@ public record HostCommand(
   ///
   /// @param source streamed to stdin instead of a fixed input; may be null
   /// @param sink receives stdout instead of a buffer; may be null. If it fails, the command's pipe
-  ///     is closed. The sink itself is never closed
+  ///   is closed. The sink itself is never closed
   public record Streams(@Nullable ReadableByteChannel source, @Nullable WritableByteChannel sink) {
     /// No streaming; the output is buffered.
     public static final Streams NONE = new Streams(null, null);
@@ -72,7 +72,8 @@ public record HostCommand(
       throw new IllegalArgumentException("an argument must not contain NUL: " + quoted(arguments));
     }
     if (!environment.keySet().stream().allMatch(name -> name.matches("[A-Za-z_][A-Za-z0-9_]*"))) {
-      throw new IllegalArgumentException("invalid environment variable names: " + environment.keySet());
+      throw new IllegalArgumentException(
+          "invalid environment variable names: " + environment.keySet());
     }
     if (timeout.isNegative() || timeout.isZero() || outputLimitBytes < 0) {
       throw new IllegalArgumentException(
@@ -119,7 +120,8 @@ public record HostCommand(
 
   /// A copy that gets these bytes on stdin. The caller must not modify them afterwards.
   public HostCommand withInput(ByteBuffer bytes) {
-    return new HostCommand(arguments, timeout, outputLimitBytes, bytes, environment, binary, streams);
+    return new HostCommand(
+        arguments, timeout, outputLimitBytes, bytes, environment, binary, streams);
   }
 
   /// A copy with an additional environment variable.

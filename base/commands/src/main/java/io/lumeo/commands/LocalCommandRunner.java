@@ -41,11 +41,13 @@ public final class LocalCommandRunner implements CommandRunner {
 
   /// Runs the batch under a single `sudo`.
   @Override
-  public CommandRunner prefetch(List<HostCommand> commands) throws HostCommandException, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> commands)
+      throws HostCommandException, InterruptedException {
     return sudo ? PrefetchingCommandRunner.runBatch(this, true, commands, this::runAsRoot) : this;
   }
 
-  private CommandResult runDirectly(HostCommand command) throws HostCommandException, InterruptedException {
+  private CommandResult runDirectly(HostCommand command)
+      throws HostCommandException, InterruptedException {
     var line = new ArrayList<>(command.arguments());
     line.set(0, find(command));
     return new ProcessRunner(command, host(), command.timeout(), ProcessTerminator.BY_SIGNALS)
@@ -87,7 +89,8 @@ public final class LocalCommandRunner implements CommandRunner {
   }
 
   /// A root process cannot be killed from here, so `timeout` enforces the deadline.
-  private CommandResult runWrapped(HostCommand command) throws HostCommandException, InterruptedException {
+  private CommandResult runWrapped(HostCommand command)
+      throws HostCommandException, InterruptedException {
     var wrapper = new CommandWrapper(command, true);
     return wrapper.interpret(runAsRoot(wrapper, wrapper.arguments()), host());
   }
@@ -95,7 +98,8 @@ public final class LocalCommandRunner implements CommandRunner {
   private CommandResult runAsRoot(CommandWrapper wrapper, List<String> arguments)
       throws HostCommandException, InterruptedException {
     var command = wrapper.command();
-    var run = new ProcessRunner(command, host(), wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
+    var run =
+        new ProcessRunner(command, host(), wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
     return wrapper.run(run, builder(command, arguments));
   }
 }

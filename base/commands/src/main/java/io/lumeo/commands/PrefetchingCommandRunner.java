@@ -36,21 +36,25 @@ final class PrefetchingCommandRunner implements CommandRunner {
   /// Runs the commands under one `env`, one `timeout` and at most one `sudo`, with the longest of
   /// their timeouts. Commands that have not finished by then run individually on demand, so one
   /// that hangs does not block the others.
-  static CommandRunner runBatch(CommandRunner host, boolean sudo, List<HostCommand> commands, Transport transport)
+  static CommandRunner runBatch(
+      CommandRunner host, boolean sudo, List<HostCommand> commands, Transport transport)
       throws HostCommandException, InterruptedException {
     var batchable = commands.stream().filter(PrefetchingCommandRunner::isBatchable).toList();
     if (batchable.size() < 2) {
       return host;
     }
-    var deadline = batchable.stream().map(HostCommand::timeout).max(Duration::compareTo).orElseThrow();
+    var deadline =
+        batchable.stream().map(HostCommand::timeout).max(Duration::compareTo).orElseThrow();
     var programs = batchable.stream().map(HostCommand::program).distinct().toList();
     // Random, so that no program's output can forge it.
     var marker = UUID.randomUUID().toString();
-    var script = ShellQuoter.script(batchable.stream().map(HostCommand::arguments).toList(), marker);
+    var script =
+        ShellQuoter.script(batchable.stream().map(HostCommand::arguments).toList(), marker);
     var result =
         transport.run(
             new CommandWrapper(HostCommand.of(programs).withTimeout(deadline), sudo),
-            new CommandWrapper(HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo).arguments());
+            new CommandWrapper(HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo)
+                .arguments());
     return new PrefetchingCommandRunner(host, results(batchable, result, marker));
   }
 

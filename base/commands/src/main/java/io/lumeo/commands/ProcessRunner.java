@@ -17,8 +17,9 @@ import java.util.Set;
 /// Runs one process to completion.
 ///
 /// @param timeout the time after which it is killed: the command's timeout, or longer if a wrapper
-///     enforces that
-record ProcessRunner(HostCommand command, String host, Duration timeout, ProcessTerminator terminator) {
+///   enforces that
+record ProcessRunner(
+    HostCommand command, String host, Duration timeout, ProcessTerminator terminator) {
 
   /// The time that a process has to exit after a signal.
   private static final Duration GRACE = Duration.ofSeconds(2);
@@ -72,7 +73,8 @@ record ProcessRunner(HostCommand command, String host, Duration timeout, Process
       return ProcessStarter.start(builder);
     } catch (IOException e) {
       throw new HostCommandException.NotStarted(
-          "%s could not be started on %s: %s".formatted(command.toShortString(), host, e.getMessage()),
+          "%s could not be started on %s: %s"
+              .formatted(command.toShortString(), host, e.getMessage()),
           e);
     }
   }
@@ -130,8 +132,8 @@ record ProcessRunner(HostCommand command, String host, Duration timeout, Process
                 .formatted(command.toShortString(), host, formatDuration(timeout)))
         : new HostCommandException.Stuck(
             ("%s on %s timed out after %s and cannot be killed (process %d is blocked in"
-                + " the kernel); check for a suspended or missing device before changing"
-                + " anything on that host")
+                    + " the kernel); check for a suspended or missing device before changing"
+                    + " anything on that host")
                 .formatted(command.toShortString(), host, formatDuration(timeout), process.pid()));
   }
 

@@ -15,8 +15,8 @@ import java.util.function.Function;
 /// agent and jump hosts. Commands share one multiplexed connection.
 ///
 /// `ssh` never prompts: an unknown host key, or a passphrase-protected key without an agent, causes
-/// [HostCommandException.Unreachable] with the message from `ssh`. The remote user needs a POSIX shell,
-/// and the host needs `env` and `timeout`.
+/// [HostCommandException.Unreachable] with the message from `ssh`. The remote user needs a POSIX
+/// shell, and the host needs `env` and `timeout`.
 ///
 /// An interrupt terminates the local process immediately; the remote command continues at most
 /// until its timeout.
@@ -54,7 +54,7 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
   ///
   /// @param runtimeDirectory the directory of the control socket; created with mode 0700 if missing
   /// @throws IllegalArgumentException if the destination is invalid, or the directory's path is too
-  ///     long or contains a double quote
+  ///   long or contains a double quote
   public static SshCommandRunner forDestination(String destination, Path runtimeDirectory) {
     if (destination.isBlank() || destination.startsWith("-")) {
       throw new IllegalArgumentException("invalid ssh destination '" + destination + "'");
@@ -107,7 +107,8 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
 
   /// Runs the batch in a single `ssh` session.
   @Override
-  public CommandRunner prefetch(List<HostCommand> commands) throws HostCommandException, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> commands)
+      throws HostCommandException, InterruptedException {
     return PrefetchingCommandRunner.runBatch(this, sudo, commands, this::runRemotely);
   }
 
@@ -117,7 +118,8 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     line.add(ShellQuoter.commandLine(arguments));
     ArgumentEncodingValidator.check(line);
     var command = wrapper.command();
-    var run = new ProcessRunner(command, host(), wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
+    var run =
+        new ProcessRunner(command, host(), wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
     return checkConnection(command, wrapper.run(run, new ProcessBuilder(line)));
   }
 
@@ -162,7 +164,8 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     }
   }
 
-  private CommandResult checkConnection(HostCommand command, CommandResult result) throws HostCommandException {
+  private CommandResult checkConnection(HostCommand command, CommandResult result)
+      throws HostCommandException {
     if (result.exitCode() != SSH_FAILED) {
       return result;
     }
@@ -189,7 +192,8 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     var line = sshLine();
     line.add(line.indexOf("--"), "-O");
     line.add(line.indexOf("--"), "exit");
-    var exitCommand = HostCommand.of(line).withTimeout(Duration.ofSeconds(10)).withOutputLimit(4096);
+    var exitCommand =
+        HostCommand.of(line).withTimeout(Duration.ofSeconds(10)).withOutputLimit(4096);
     try {
       // Fails harmlessly if there is no connection.
       new ProcessRunner(exitCommand, host(), exitCommand.timeout(), ProcessTerminator.BY_SIGNALS)

@@ -39,7 +39,8 @@ class BoundedOutputCaptureTest {
   @Test
   void capturesOutputWrittenJustBeforeExit() throws Exception {
     try (var pipe = new PipedOutputStream()) {
-      var output = BoundedOutputCapture.start(new PipedInputStream(pipe), 100, () -> writeAndExit(pipe));
+      var output =
+          BoundedOutputCapture.start(new PipedInputStream(pipe), 100, () -> writeAndExit(pipe));
       output.awaitEnd();
       assertThat(output.bytes()).containsExactly(7);
     }

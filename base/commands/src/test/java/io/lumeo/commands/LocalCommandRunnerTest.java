@@ -79,7 +79,8 @@ class LocalCommandRunnerTest {
   void errorsAbbreviateLongCommands() {
     assertThat(HostCommand.of("lvm", "fullreport", "-o", "lv_uuid,".repeat(99)).toShortString())
         .isEqualTo("lvm fullreport …");
-    assertThat(HostCommand.of("lvm", "lvs", "-o", "lv_uuid").toShortString()).isEqualTo("lvm lvs -o lv_uuid");
+    assertThat(HostCommand.of("lvm", "lvs", "-o", "lv_uuid").toShortString())
+        .isEqualTo("lvm lvs -o lv_uuid");
   }
 
   @Test
@@ -120,7 +121,10 @@ class LocalCommandRunnerTest {
     assertThat(process.getInputStream().readNBytes(2)).asString(US_ASCII).isEqualTo("up");
     var run =
         new ProcessRunner(
-            HostCommand.of("sleep", "1000"), "h", Duration.ofSeconds(1), ProcessTerminator.BY_SIGNALS);
+            HostCommand.of("sleep", "1000"),
+            "h",
+            Duration.ofSeconds(1),
+            ProcessTerminator.BY_SIGNALS);
     assertThatThrownBy(() -> run.awaitResult(process, System.nanoTime()))
         .isInstanceOf(HostCommandException.TimedOut.class)
         .hasMessageContaining("sleep 1000")
@@ -141,7 +145,8 @@ class LocalCommandRunnerTest {
       var command = HostCommand.of("head", "-c", "4096", "/dev/zero").withSink(sink);
       var process = new ProcessBuilder(command.arguments()).start();
       process.waitFor();
-      var run = new ProcessRunner(command, "h", Duration.ofMillis(50), ProcessTerminator.BY_SIGNALS);
+      var run =
+          new ProcessRunner(command, "h", Duration.ofMillis(50), ProcessTerminator.BY_SIGNALS);
       var result = run.awaitResult(process, System.nanoTime());
       assertThat(result.succeeded()).isTrue();
       assertThat(result.truncated()).isTrue();
@@ -186,7 +191,8 @@ class LocalCommandRunnerTest {
         Thread.ofPlatform()
             .start(() -> {
               try {
-                here.run(HostCommand.of("sh", "-c", "echo $$ > %s; exec sleep 1000".formatted(pid)));
+                here.run(
+                    HostCommand.of("sh", "-c", "echo $$ > %s; exec sleep 1000".formatted(pid)));
                 outcome.complete(new AssertionError("it ended by itself"));
               } catch (HostCommandException | InterruptedException e) {
                 outcome.complete(e);
@@ -225,8 +231,10 @@ class LocalCommandRunnerTest {
 
   @Test
   void validatesCommandsOnConstruction() {
-    assertThatThrownBy(() -> HostCommand.of(List.of())).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> HostCommand.of("a", "b\0c")).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> HostCommand.of(List.of()))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> HostCommand.of("a", "b\0c"))
+        .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> HostCommand.of("a").with("X Y", "z"))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> HostCommand.of("a").with("X", "z\0"))
@@ -255,7 +263,8 @@ class LocalCommandRunnerTest {
     assertThat(line).startsWith("sudo", "-n", "--", "env", "-i").endsWith("1", "sleep", "60");
     line.set(0, sudo.toString());
     var run =
-        new ProcessRunner(wrapper.command(), "h", wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
+        new ProcessRunner(
+            wrapper.command(), "h", wrapper.outerTimeout(), ProcessTerminator.BY_SIGNALS);
     var result = run.run(new ProcessBuilder(line));
     assertThatThrownBy(() -> wrapper.interpret(result, "h"))
         .isInstanceOf(HostCommandException.TimedOut.class);
@@ -264,7 +273,9 @@ class LocalCommandRunnerTest {
   @Test
   void aCommandThatOutlivesItsWrapperIsStuck() {
     var wrapper = new CommandWrapper(HostCommand.of("dd"), true);
-    var run = new ProcessRunner(wrapper.command(), "h", Duration.ofMillis(200), ProcessTerminator.BY_SIGNALS);
+    var run =
+        new ProcessRunner(
+            wrapper.command(), "h", Duration.ofMillis(200), ProcessTerminator.BY_SIGNALS);
     assertThatThrownBy(() -> wrapper.run(run, new ProcessBuilder("sleep", "60")))
         .isInstanceOf(HostCommandException.Stuck.class)
         .hasMessageContaining("60 s");

@@ -50,7 +50,8 @@ class SshCommandRunnerIT {
   void capturesRemoteOutputAndExitStatus() throws Exception {
     try (var box = box()) {
       var result =
-          box.run(HostCommand.of("sh", "-c", "echo \"$1\"; echo err >&2; exit 3", "sh", "it's $HOME"));
+          box.run(
+              HostCommand.of("sh", "-c", "echo \"$1\"; echo err >&2; exit 3", "sh", "it's $HOME"));
       assertThat(result.stdout()).isEqualTo("it's $HOME\n");
       assertThat(result.stderr()).isEqualTo("err\n");
       assertThat(result.exitCode()).isEqualTo(3);
@@ -74,7 +75,8 @@ class SshCommandRunnerIT {
     var line = new ArrayList<>(List.of("printf", "%s\\0"));
     line.addAll(arguments);
     try (var box = box()) {
-      assertThat(box.run(HostCommand.of(line)).stdout().split("\0")).containsExactlyElementsOf(arguments);
+      assertThat(box.run(HostCommand.of(line)).stdout().split("\0"))
+          .containsExactlyElementsOf(arguments);
     }
   }
 
@@ -94,7 +96,8 @@ class SshCommandRunnerIT {
   @Test
   void stdinIsForwardedOrClosed() throws Exception {
     try (var box = box()) {
-      assertThat(box.run(HostCommand.of("cat").withInput("some text")).stdout()).isEqualTo("some text");
+      assertThat(box.run(HostCommand.of("cat").withInput("some text")).stdout())
+          .isEqualTo("some text");
       assertThat(box.run(HostCommand.of("cat")).stdout()).isEmpty();
     }
   }
@@ -123,7 +126,8 @@ class SshCommandRunnerIT {
       assertThat(refusal.stdout()).isEqualTo("no\n\nend");
       assertThat(refusal.stderr()).isEqualTo("why\n");
       assertThat(refusal.exitCode()).isEqualTo(255);
-      assertThatThrownBy(() -> asked.run(missing)).isInstanceOf(HostCommandException.NotStarted.class);
+      assertThatThrownBy(() -> asked.run(missing))
+          .isInstanceOf(HostCommandException.NotStarted.class);
       // A repeated command runs again.
       assertThat(asked.run(who).succeeded()).isTrue();
       assertThat(Files.readAllLines(counted)).hasSize(2);
@@ -258,7 +262,8 @@ class SshCommandRunnerIT {
   @Test
   void aDownOrUnknownHostIsUnreachable() throws Exception {
     var away =
-        SshCommandRunner.forDestination("ssh://127.0.0.1:" + TestSshServer.freePort(), directory.resolve("r"))
+        SshCommandRunner.forDestination(
+                "ssh://127.0.0.1:" + TestSshServer.freePort(), directory.resolve("r"))
             .withOptions(List.of("-F", "/dev/null"));
     assertThatThrownBy(() -> away.run(HostCommand.of("true")))
         .isInstanceOf(HostCommandException.Unreachable.class)
@@ -284,14 +289,16 @@ class SshCommandRunnerIT {
               directory.resolve("ssh_config_jump"),
               inner.entry(knownHosts) + "  ProxyJump gate\n" + gate.entry(knownHosts));
       var options = List.of("-F", configuration.toString());
-      try (var commands = SshCommandRunner.forDestination("inner", directory.resolve("j")).withOptions(options)) {
+      try (var commands =
+          SshCommandRunner.forDestination("inner", directory.resolve("j")).withOptions(options)) {
         var said = commands.run(HostCommand.of("echo", "it's", "$HOME"));
         assertThat(said.stdout()).isEqualTo("it's $HOME\n");
         assertThat(commands.run(HostCommand.of("true")).succeeded()).isTrue();
       }
       gate.stop();
       await().forever().until(() -> !gate.isRunning());
-      try (var commands = SshCommandRunner.forDestination("inner", directory.resolve("j")).withOptions(options)) {
+      try (var commands =
+          SshCommandRunner.forDestination("inner", directory.resolve("j")).withOptions(options)) {
         assertThatThrownBy(() -> commands.run(HostCommand.of("true")))
             .isInstanceOf(HostCommandException.Unreachable.class)
             .hasMessageContaining("inner");
@@ -316,7 +323,8 @@ class SshCommandRunnerIT {
   void rejectsADestinationThatResemblesAnOption() {
     assertThatThrownBy(() -> SshCommandRunner.forDestination("-oProxyCommand=reboot", directory))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> SshCommandRunner.forDestination("box", Path.of("/tmp/" + "long".repeat(20))))
+    assertThatThrownBy(
+            () -> SshCommandRunner.forDestination("box", Path.of("/tmp/" + "long".repeat(20))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("shorter");
   }

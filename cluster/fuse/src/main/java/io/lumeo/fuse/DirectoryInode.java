@@ -3,8 +3,8 @@ package io.lumeo.fuse;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -63,11 +63,13 @@ final class DirectoryInode extends Inode {
   }
 
   /// Preserves the marker's content, if an S3 client gave it any.
-  private void writeMarker(InodeAttributes wanted, FilePrecondition precondition) throws IOException {
+  private void writeMarker(InodeAttributes wanted, FilePrecondition precondition)
+      throws IOException {
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
     marker =
         old == null
-            ? files.put(path, InputStream.nullInputStream(), 0, wanted.mergeInto(Map.of()), precondition)
+            ? files.put(
+                path, InputStream.nullInputStream(), 0, wanted.mergeInto(Map.of()), precondition)
             : files.copy(old.id(), path, wanted.mergeInto(old.metadata()), precondition);
   }
 }

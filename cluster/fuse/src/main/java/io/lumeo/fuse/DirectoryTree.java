@@ -6,9 +6,9 @@ import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.InstantSource;
@@ -81,7 +81,8 @@ final class DirectoryTree {
   }
 
   /// Nothing is stored until its writer commits.
-  OpenFileHandle create(long parent, String name, int permissions, boolean exclusive, ProcessInspector processes)
+  OpenFileHandle create(
+      long parent, String name, int permissions, boolean exclusive, ProcessInspector processes)
       throws FuseException {
     var node = new FileInode(nodes.nextId(), path(parent, name), null, files, uploads, clock);
     var writer = new OpenFileHandle(node, processes);
@@ -95,7 +96,8 @@ final class DirectoryTree {
     var metadata = new InodeAttributes(permissions, clock.instant()).mergeInto(Map.of());
     try {
       var empty = InputStream.nullInputStream();
-      return register(directory(path, files.put(path, empty, 0, metadata, new FilePrecondition.Absent())));
+      return register(
+          directory(path, files.put(path, empty, 0, metadata, new FilePrecondition.Absent())));
     } catch (ClusterException e) {
       throw e.code() == Code.STALE ? new FuseException(Errno.EEXIST) : e;
     }

@@ -4,8 +4,8 @@ import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -84,7 +84,8 @@ final class FileInode extends Inode {
 
   synchronized FileVersion versionForRead() throws FuseException {
     if (pendingWrite != null) {
-      throw new FuseException(Errno.EBUSY, "cannot read a file that is being written; retry after it is closed");
+      throw new FuseException(
+          Errno.EBUSY, "cannot read a file that is being written; retry after it is closed");
     }
     return stored();
   }
@@ -153,7 +154,9 @@ final class FileInode extends Inode {
       commit(pending.writer);
     }
     var old = stored();
-    var moved = files.copy(old.id(), target, InodeAttributes.of(old).mergeInto(old.metadata()), precondition);
+    var moved =
+        files.copy(
+            old.id(), target, InodeAttributes.of(old).mergeInto(old.metadata()), precondition);
     try {
       files.delete(path, unchanged(old));
     } catch (ClusterException e) {
@@ -194,10 +197,13 @@ final class FileInode extends Inode {
     requireLinked();
     var pending = pendingWrite;
     if (pending == null) {
-      pending = new PendingFileWrite(writer, stored(), FilePrecondition.NONE, InodeAttributes.of(stored()), uploads);
+      pending =
+          new PendingFileWrite(
+              writer, stored(), FilePrecondition.NONE, InodeAttributes.of(stored()), uploads);
       pendingWrite = pending;
     } else if (!pending.writer.equals(writer)) {
-      throw new FuseException(Errno.EBUSY, "the file already has a writer; retry after it is closed");
+      throw new FuseException(
+          Errno.EBUSY, "the file already has a writer; retry after it is closed");
     }
     return pending;
   }

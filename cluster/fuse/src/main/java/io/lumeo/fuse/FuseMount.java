@@ -47,7 +47,11 @@ public final class FuseMount implements Closeable {
   private boolean unmounted;
 
   private FuseMount(
-      VersionedFileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
+      VersionedFileStore files,
+      String prefix,
+      Path directory,
+      boolean readOnly,
+      Consumer<String> warnings)
       throws IOException {
     var self = Path.of("/proc/self");
     var replies =
@@ -56,7 +60,8 @@ public final class FuseMount implements Closeable {
     var processes = new ProcfsInspector(helpers);
     this.directory = directory;
     session =
-        new FuseRequestHandler(files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+        new FuseRequestHandler(
+            files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
     device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
   }
 
@@ -65,9 +70,13 @@ public final class FuseMount implements Closeable {
   /// @param prefix the path prefix to expose: empty, or ending with `/`
   /// @param warnings receives the reasons for failed system calls, on any thread
   /// @throws StorageException if `directory` is not an empty directory, or FUSE is unavailable or
-  ///     not permitted
+  ///   not permitted
   public static FuseMount open(
-      VersionedFileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
+      VersionedFileStore files,
+      String prefix,
+      Path directory,
+      boolean readOnly,
+      Consumer<String> warnings)
       throws IOException {
     requireEmpty(directory);
     return new FuseMount(files, prefix, directory.toRealPath(), readOnly, warnings);
@@ -119,8 +128,7 @@ public final class FuseMount implements Closeable {
     try (var entries = Files.newDirectoryStream(directory)) {
       if (entries.iterator().hasNext()) {
         throw new StorageException.InvalidArgument(
-            directory
-                + " is not empty; use an empty directory as the mount point");
+            directory + " is not empty; use an empty directory as the mount point");
       }
     } catch (NoSuchFileException | NotDirectoryException _) {
       throw new StorageException.NotFound(
@@ -172,8 +180,7 @@ public final class FuseMount implements Closeable {
 
   private StorageException unmountFailed(String reason) {
     return new StorageException.Failed(
-        "stopped serving %s but cannot unmount it: %s; try 'umount'"
-            .formatted(directory, reason));
+        "stopped serving %s but cannot unmount it: %s; try 'umount'".formatted(directory, reason));
   }
 
   private static ExecutorService threads(String name) {

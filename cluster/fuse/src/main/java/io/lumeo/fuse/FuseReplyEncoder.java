@@ -41,7 +41,12 @@ record FuseReplyEncoder(int user, int group) {
   /// `fuse_out_header` and the body.
   static byte[] encode(FuseRequest request, int errno, byte[] body) {
     int length = HEADER_BYTES + body.length;
-    return allocate(length).putInt(length).putInt(-errno).putLong(request.unique()).put(body).array();
+    return allocate(length)
+        .putInt(length)
+        .putInt(-errno)
+        .putLong(request.unique())
+        .put(body)
+        .array();
   }
 
   /// `fuse_init_out`. Without `ASYNC_READ` the kernel reads ahead in order, as a stream needs it.
@@ -68,7 +73,8 @@ record FuseReplyEncoder(int user, int group) {
   /// `fuse_attr_out`.
   byte[] status(InodeStat status) {
     return attr(
-        allocate(16 + ATTR_BYTES).putLong(status.cacheable() ? VALID_SECONDS : 0).putLong(0), status);
+        allocate(16 + ATTR_BYTES).putLong(status.cacheable() ? VALID_SECONDS : 0).putLong(0),
+        status);
   }
 
   /// `fuse_open_out`. Writes bypass the page cache, so they arrive in order and from the writing

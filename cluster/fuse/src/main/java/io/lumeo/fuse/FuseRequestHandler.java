@@ -47,7 +47,9 @@ final class FuseRequestHandler {
       Executor threads,
       InstantSource clock,
       Consumer<String> warnings) {
-    this.tree = new DirectoryTree(files, prefix, new StreamingUploader(files, threads), clock, openFiles::values);
+    this.tree =
+        new DirectoryTree(
+            files, prefix, new StreamingUploader(files, threads), clock, openFiles::values);
     this.downloads = new ReadAheadCache(files);
     this.processes = processes;
     this.replies = replies;

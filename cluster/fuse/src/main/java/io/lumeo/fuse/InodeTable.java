@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class InodeTable {
   static final long ROOT = 1;
 
-  /// [ProcessInspector] identifies open files by inode number alone, so the numbers start far from those
-  /// of other file systems.
+  /// [ProcessInspector] identifies open files by inode number alone, so the numbers start far from
+  /// those of other file systems.
   private long lastId = ThreadLocalRandom.current().nextLong(1L << 48, 1L << 52);
 
   private final Map<Long, Inode> byId = new HashMap<>();

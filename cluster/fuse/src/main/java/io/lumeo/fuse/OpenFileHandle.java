@@ -36,7 +36,8 @@ final class OpenFileHandle {
       return;
     }
     if (processes.isKilled(thread)) {
-      var error = new FuseException(Errno.EIO, "the writer was killed; uncommitted data was discarded");
+      var error =
+          new FuseException(Errno.EIO, "the writer was killed; uncommitted data was discarded");
       if (node.abandon(this, error)) {
         throw error;
       }

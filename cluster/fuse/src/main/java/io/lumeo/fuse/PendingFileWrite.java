@@ -3,8 +3,8 @@ package io.lumeo.fuse;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -94,19 +94,24 @@ final class PendingFileWrite {
       throw new FuseException(
           Errno.EOPNOTSUPP,
           ("cannot overwrite at byte %d: only sequential writes are supported; write the"
-              + " file elsewhere and copy it here")
+                  + " file elsewhere and copy it here")
               .formatted(offset));
     }
     if (offset - end > MAX_HOLE_BYTES) {
       throw new FuseException(
-          Errno.EFBIG, "holes larger than 1 GiB are not supported; write the zeros, for example"
+          Errno.EFBIG,
+          "holes larger than 1 GiB are not supported; write the zeros, for example"
               + " with 'cp --sparse=never'");
     }
   }
 
   private StreamingUploader.UploadPipe padTo(String path, long offset) throws IOException {
     if (put == null) {
-      put = uploads.begin(path, base, base == null ? createPrecondition : new FilePrecondition.HasEtag(base.etag()));
+      put =
+          uploads.begin(
+              path,
+              base,
+              base == null ? createPrecondition : new FilePrecondition.HasEtag(base.etag()));
     }
     while (end < offset) {
       int count = (int) Math.min(ZERO_BUFFER_BYTES, offset - end);

@@ -38,7 +38,9 @@ final class ProcfsInspector implements ProcessInspector {
 
   @Override
   public int processOf(int thread) {
-    return field(read(procDirectory(thread).resolve("status")), "Tgid").map(Integer::parseInt).orElse(0);
+    return field(read(procDirectory(thread).resolve("status")), "Tgid")
+        .map(Integer::parseInt)
+        .orElse(0);
   }
 
   /// Only an exiting process has no memory, and it cannot be in `execve`. The last field of `stat`

@@ -2,8 +2,8 @@ package io.lumeo.fuse;
 
 import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -15,8 +15,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the uploads of a mount. [VersionedFileStore#put] pulls data while the kernel pushes it, so each
-/// upload has its own thread. Thread-safe.
+/// Runs the uploads of a mount. [VersionedFileStore#put] pulls data while the kernel pushes it, so
+/// each upload has its own thread. Thread-safe.
 final class StreamingUploader {
   /// Each holds up to 24 MiB.
   static final int MAX_CONCURRENT_UPLOADS = 48;
@@ -33,12 +33,15 @@ final class StreamingUploader {
   /// Starts an upload, which must be finished or canceled.
   ///
   /// @param base the version to append to, or null
-  UploadPipe begin(String path, @Nullable FileVersion base, FilePrecondition precondition) throws IOException {
+  UploadPipe begin(String path, @Nullable FileVersion base, FilePrecondition precondition)
+      throws IOException {
     var first =
         base == null ? InputStream.nullInputStream() : files.read(base, 0, base.sizeBytes());
     if (!permits.tryAcquire()) {
       throw new FuseException(
-          Errno.ENFILE, MAX_CONCURRENT_UPLOADS + " files are already being written; write fewer files concurrently");
+          Errno.ENFILE,
+          MAX_CONCURRENT_UPLOADS
+              + " files are already being written; write fewer files concurrently");
     }
     var put = new UploadPipe(first);
     threads.execute(() -> put.run(path, precondition));

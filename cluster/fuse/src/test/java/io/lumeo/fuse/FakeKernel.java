@@ -16,7 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Simulates the kernel and `/proc` for a [FuseRequestHandler]. Error replies are thrown as [FuseException].
+/// Simulates the kernel and `/proc` for a [FuseRequestHandler]. Error replies are thrown as
+/// [FuseException].
 final class FakeKernel implements ProcessInspector, AutoCloseable {
   static final int O_WRONLY = 1;
   static final int O_EXCL = 0x80;
@@ -39,7 +40,9 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
 
   FakeKernel(VersionedFileStore files, String prefix) {
     var clock = InstantSource.fixed(Instant.ofEpochSecond(1000));
-    session = new FuseRequestHandler(files, prefix, new FuseReplyEncoder(0, 0), this, threads, clock, warnings::add);
+    session =
+        new FuseRequestHandler(
+            files, prefix, new FuseReplyEncoder(0, 0), this, threads, clock, warnings::add);
   }
 
   @Override
@@ -77,7 +80,8 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
 
   void write(Open file, long offset, String text, int flags) throws FuseException {
     var bytes = text.getBytes(ISO_8859_1);
-    call(FuseOpcode.WRITE, file.node(), file.handle(), offset, bytes.length, 0, 0L, flags, 0, bytes);
+    call(
+        FuseOpcode.WRITE, file.node(), file.handle(), offset, bytes.length, 0, 0L, flags, 0, bytes);
   }
 
   String read(Open file, long offset, int length) throws FuseException {
@@ -96,7 +100,18 @@ final class FakeKernel implements ProcessInspector, AutoCloseable {
   }
 
   void setModeAndTime(long node, int mode, long seconds, int nanos) throws FuseException {
-    call(FuseOpcode.SETATTR, node, 1 | 32, new byte[36], seconds, 0L, 0, nanos, 0, mode, new byte[16]);
+    call(
+        FuseOpcode.SETATTR,
+        node,
+        1 | 32,
+        new byte[36],
+        seconds,
+        0L,
+        0,
+        nanos,
+        0,
+        mode,
+        new byte[16]);
   }
 
   /// The mode in octal, the seconds and the nanoseconds of the time.

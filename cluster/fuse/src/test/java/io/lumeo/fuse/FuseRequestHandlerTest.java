@@ -1,6 +1,9 @@
 package io.lumeo.fuse;
 
-import static io.lumeo.fuse.InodeTable.ROOT;
+import static io.lumeo.fuse.FakeKernel.O_APPEND;
+import static io.lumeo.fuse.FakeKernel.O_EXCL;
+import static io.lumeo.fuse.FakeKernel.O_TRUNC;
+import static io.lumeo.fuse.FakeKernel.O_WRONLY;
 import static io.lumeo.fuse.FuseOpcode.BATCH_FORGET;
 import static io.lumeo.fuse.FuseOpcode.CREATE;
 import static io.lumeo.fuse.FuseOpcode.FLUSH;
@@ -15,10 +18,7 @@ import static io.lumeo.fuse.FuseOpcode.RENAME;
 import static io.lumeo.fuse.FuseOpcode.RENAME2;
 import static io.lumeo.fuse.FuseOpcode.RMDIR;
 import static io.lumeo.fuse.FuseOpcode.UNLINK;
-import static io.lumeo.fuse.FakeKernel.O_APPEND;
-import static io.lumeo.fuse.FakeKernel.O_EXCL;
-import static io.lumeo.fuse.FakeKernel.O_TRUNC;
-import static io.lumeo.fuse.FakeKernel.O_WRONLY;
+import static io.lumeo.fuse.InodeTable.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -7,9 +7,9 @@ import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// An in-memory [VersionedFileStore] with the operations that a mount uses. Listings have three entries per
-/// page.
+/// An in-memory [VersionedFileStore] with the operations that a mount uses. Listings have three
+/// entries per page.
 final class InMemoryFileStore {
   private static final int PAGE = 3;
 
@@ -71,7 +71,9 @@ final class InMemoryFileStore {
         };
     return (VersionedFileStore)
         Proxy.newProxyInstance(
-            VersionedFileStore.class.getClassLoader(), new Class<?>[] {VersionedFileStore.class}, calls);
+            VersionedFileStore.class.getClassLoader(),
+            new Class<?>[] {VersionedFileStore.class},
+            calls);
   }
 
   /// As another machine would.

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Limits concurrent S3 requests, each of which holds up to 30 MiB in a process that also serves
 /// volumes. No access key gets all slots, and a free slot goes to the key that has the fewest.
-/// While a key waits, keys with more slots lose one to it if their [SlowClientDetector] reports a slow client.
-/// Thread-safe.
+/// While a key waits, keys with more slots lose one to it if their [SlowClientDetector] reports a
+/// slow client. Thread-safe.
 final class AdmissionController {
   /// How often a waiting request checks for slow clients.
   private static final long SLOW_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -49,7 +49,8 @@ final class AdmissionController {
   private final List<Ticket> running = new ArrayList<>();
   private final Set<Ticket> waiting = new LinkedHashSet<>();
 
-  AdmissionController(int maxRequests, int maxRequestsPerKey, Duration timeout, LongSupplier nanos) {
+  AdmissionController(
+      int maxRequests, int maxRequestsPerKey, Duration timeout, LongSupplier nanos) {
     this.maxRequests = maxRequests;
     this.maxRequestsPerKey = maxRequestsPerKey;
     this.timeout = timeout;
@@ -59,7 +60,8 @@ final class AdmissionController {
   /// Waits for a slot and returns the action that releases it.
   ///
   /// @param disconnect aborts the request; called on another thread
-  Runnable acquire(String keyId, SlowClientDetector slowClientDetector, Runnable disconnect) throws IOException {
+  Runnable acquire(String keyId, SlowClientDetector slowClientDetector, Runnable disconnect)
+      throws IOException {
     var ticket = new Ticket(keyId, slowClientDetector, disconnect);
     queue(ticket);
     try {
@@ -82,7 +84,8 @@ final class AdmissionController {
       while (true) {
         preemptFor(ticket).ifPresent(slow -> slow.disconnect.run());
         long left = deadline - nanos.getAsLong();
-        if (ticket.admitted.await(Math.min(left, SLOW_CHECK_INTERVAL_NANOS), TimeUnit.NANOSECONDS)) {
+        if (ticket.admitted.await(
+            Math.min(left, SLOW_CHECK_INTERVAL_NANOS), TimeUnit.NANOSECONDS)) {
           return;
         }
         if (left <= SLOW_CHECK_INTERVAL_NANOS) {

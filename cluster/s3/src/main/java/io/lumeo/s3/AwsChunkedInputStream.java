@@ -123,6 +123,7 @@ final class AwsChunkedInputStream extends BulkInputStream {
   }
 
   private static S3Exception malformed() {
-    return Code.INCOMPLETE_BODY.exception("the body is truncated or is not valid aws-chunked encoding");
+    return Code.INCOMPLETE_BODY.exception(
+        "the body is truncated or is not valid aws-chunked encoding");
   }
 }

@@ -6,8 +6,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
-import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.Instant;
@@ -129,7 +129,8 @@ public final class BucketManager {
   void delete(String bucket) throws IOException {
     var kept = files.property(S3PropertyKeys.BUCKET + bucket);
     if (hasFiles(bucket)) {
-      throw Code.BUCKET_NOT_EMPTY.exception("the bucket contains objects, versions or delete markers");
+      throw Code.BUCKET_NOT_EMPTY.exception(
+          "the bucket contains objects, versions or delete markers");
     }
     if (kept.isEmpty()) {
       throw noSuchBucket();
@@ -166,7 +167,8 @@ public final class BucketManager {
       files.setProperty(S3PropertyKeys.VERSIONING + bucket, stored.orElse(null), changed.text());
     } catch (ClusterException e) {
       throw e.code() == ClusterException.Code.STALE
-          ? Code.OPERATION_ABORTED.exception("another request changed the versioning state; try again")
+          ? Code.OPERATION_ABORTED.exception(
+              "another request changed the versioning state; try again")
           : e;
     }
   }

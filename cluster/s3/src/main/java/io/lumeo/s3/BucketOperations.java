@@ -44,7 +44,9 @@ final class BucketOperations {
         .limit(limit)
         .forEach(it ->
             list.add(
-                new XmlBuilder("Bucket").add("Name", it.getKey()).add("CreationDate", it.getValue())));
+                new XmlBuilder("Bucket")
+                    .add("Name", it.getKey())
+                    .add("CreationDate", it.getValue())));
     return S3Response.of(
         XmlBuilder.result("ListAllMyBucketsResult")
             .add(owner("Owner"))
@@ -92,7 +94,8 @@ final class BucketOperations {
   S3Response setVersioning(S3RequestContext call) throws IOException {
     call.authorizedPath(UserRole.ADMINISTRATOR);
     buckets.requireAndRegister(call.bucket());
-    var wanted = XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "VersioningConfiguration");
+    var wanted =
+        XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "VersioningConfiguration");
     if (wanted.text("MfaDelete").orElse("").equals("Enabled")) {
       throw Code.NOT_IMPLEMENTED.exception("MFA delete is not supported");
     }

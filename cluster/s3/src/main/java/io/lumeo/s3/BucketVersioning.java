@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 /// The CLI and mounts are unaware of suspension and always return numeric IDs. A version created
 /// during a suspension is therefore `null` only if its writer marked it.
 ///
-/// @param transitions the IDs after which versioning was enabled, suspended, enabled and so on; empty
-///     while the directory rule keeps no versions
+/// @param transitions the IDs after which versioning was enabled, suspended, enabled and so on;
+///   empty while the directory rule keeps no versions
 record BucketVersioning(List<Long> transitions) {
   static final BucketVersioning OFF = new BucketVersioning(List.of());
 
@@ -54,7 +54,8 @@ record BucketVersioning(List<Long> transitions) {
   /// marker is valid only for this path and this suspension.
   Map<String, String> nullMarker(String path) {
     return isSuspended()
-        ? Map.of(NULL_MARKER_KEY, Integer.toHexString((transitions.getLast() + " " + path).hashCode()))
+        ? Map.of(
+            NULL_MARKER_KEY, Integer.toHexString((transitions.getLast() + " " + path).hashCode()))
         : Map.of();
   }
 

@@ -34,7 +34,9 @@ record CompletedPartList(List<CompletedPart> parts) {
               .filter(child -> child.name().startsWith("Checksum") && !child.text().isEmpty())
               .findFirst()
               .map(XmlElement::text);
-      parts.add(new CompletedPart(number, ConditionalHeaders.unquoted(part.child("ETag").text()), checksum));
+      parts.add(
+          new CompletedPart(
+              number, ConditionalHeaders.unquoted(part.child("ETag").text()), checksum));
     }
     if (parts.isEmpty()) {
       throw XmlElement.malformed("at least one part is required");

@@ -1,8 +1,8 @@
 package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.Instant;
@@ -24,7 +24,8 @@ record ConditionalHeaders(S3Request request, String prefix) {
 
   /// Returns the precondition that the masters check atomically with a write. Conditions that they
   /// cannot evaluate are evaluated here, and the object must then remain unchanged.
-  static FilePrecondition writePrecondition(S3Request request, VersionedFileStore files, String path) throws IOException {
+  static FilePrecondition writePrecondition(
+      S3Request request, VersionedFileStore files, String path) throws IOException {
     var match = request.header("if-match").map(ConditionalHeaders::unquoted);
     var noneMatch = request.header("if-none-match").map(ConditionalHeaders::unquoted);
     if (match.isEmpty() && noneMatch.isEmpty()) {
@@ -72,7 +73,8 @@ record ConditionalHeaders(S3Request request, String prefix) {
   }
 
   static S3Exception preconditionFailed() {
-    return Code.PRECONDITION_FAILED.exception("the object does not match the request's preconditions");
+    return Code.PRECONDITION_FAILED.exception(
+        "the object does not match the request's preconditions");
   }
 
   private Optional<Boolean> matchesEtag(String header, FileVersion file) {

@@ -2,8 +2,8 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class DeleteOperations {
   /// An object or version to delete.
   ///
   /// @param etag the expected ETag; the size and the modification time (in whole seconds) are
-  ///     conditions too
+  ///   conditions too
   private record DeleteTarget(
       String key,
       @Nullable String version,
@@ -38,7 +38,9 @@ final class DeleteOperations {
     void requireMatch(FileVersion file) throws S3Exception {
       var modified = Optional.of(ConditionalHeaders.modified(file));
       if ((hasConditions() && file.deleteMarker())
-          || (etag != null && !isAnyEtag() && !ConditionalHeaders.unquoted(etag).equals(file.etag()))
+          || (etag != null
+              && !isAnyEtag()
+              && !ConditionalHeaders.unquoted(etag).equals(file.etag()))
           || (sizeBytes != null && !sizeBytes.equals(Long.toString(file.sizeBytes())))
           || (modifiedAt != null && !HttpDate.parse(modifiedAt).equals(modified))) {
         throw ConditionalHeaders.preconditionFailed();
@@ -50,7 +52,8 @@ final class DeleteOperations {
     }
   }
 
-  DeleteOperations(VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+  DeleteOperations(
+      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
     this.files = files;
     this.buckets = buckets;
     this.versions = versions;
@@ -71,7 +74,10 @@ final class DeleteOperations {
         .map(file ->
             response
                 .with(ObjectVersionResolver.HEADER, versioning.idOf(file))
-                .with(file.deleteMarker() ? Map.of(ObjectVersionResolver.MARKER_HEADER, "true") : Map.of()))
+                .with(
+                    file.deleteMarker()
+                        ? Map.of(ObjectVersionResolver.MARKER_HEADER, "true")
+                        : Map.of()))
         .orElse(response);
   }
 
@@ -115,8 +121,8 @@ final class DeleteOperations {
     return buckets.versioning(call.bucket());
   }
 
-  private Optional<FileVersion> deleteAndLog(S3RequestContext call, DeleteTarget target, BucketVersioning versioning)
-      throws IOException {
+  private Optional<FileVersion> deleteAndLog(
+      S3RequestContext call, DeleteTarget target, BucketVersioning versioning) throws IOException {
     var path = call.bucket() + "/" + target.key();
     try {
       var deleted = delete(call, target, versioning);
@@ -129,8 +135,8 @@ final class DeleteOperations {
   }
 
   /// Returns the deleted version or the new delete marker.
-  private Optional<FileVersion> delete(S3RequestContext call, DeleteTarget target, BucketVersioning versioning)
-      throws IOException {
+  private Optional<FileVersion> delete(
+      S3RequestContext call, DeleteTarget target, BucketVersioning versioning) throws IOException {
     if (target.key().isEmpty()) {
       throw Code.INVALID_ARGUMENT.exception("an object key must not be empty");
     }
@@ -169,7 +175,8 @@ final class DeleteOperations {
   }
 
   /// Deletes the oldest first, so that an interruption cannot make an old version current.
-  private Optional<FileVersion> purge(List<FileVersion> found, DeleteTarget target) throws IOException {
+  private Optional<FileVersion> purge(List<FileVersion> found, DeleteTarget target)
+      throws IOException {
     if (!found.isEmpty()) {
       target.requireMatch(found.getFirst());
     }

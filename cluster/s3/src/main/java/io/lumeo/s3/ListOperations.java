@@ -20,7 +20,8 @@ final class ListOperations {
   private final BucketManager buckets;
 
   /// A page, and a response with the fields common to all three operations.
-  private record PartialListing(FilePage page, XmlBuilder result, String prefix, KeyEncoding encoding) {}
+  private record PartialListing(
+      FilePage page, XmlBuilder result, String prefix, KeyEncoding encoding) {}
 
   ListOperations(VersionedFileStore files, BucketManager buckets) {
     this.files = files;
@@ -71,7 +72,10 @@ final class ListOperations {
     var version = call.request().parameter("version-id-marker").orElse("");
     var versioning = buckets.versioning(call.bucket());
     boolean versioned = !versioning.isOff();
-    long after = version.isEmpty() || version.equals(ObjectVersionResolver.NULL) ? 0 : ObjectVersionResolver.parseId(version);
+    long after =
+        version.isEmpty() || version.equals(ObjectVersionResolver.NULL)
+            ? 0
+            : ObjectVersionResolver.parseId(version);
     var scope = versioned ? Scope.VERSIONS : Scope.CURRENT;
     var list = begin(call, "ListVersionsResult", scope, marker, versioned ? after : 0);
     list.result()
@@ -97,14 +101,16 @@ final class ListOperations {
     return withCommonPrefixes(call, list);
   }
 
-  private PartialListing begin(S3RequestContext call, String root, Scope scope, String afterKey, long afterVersion)
+  private PartialListing begin(
+      S3RequestContext call, String root, Scope scope, String afterKey, long afterVersion)
       throws IOException {
     var request = call.request();
     var prefix = request.parameter("prefix").orElse("");
     var path = call.authorizedPath(UserRole.VIEWER, call.bucket(), prefix);
     var delimiter = request.parameter("delimiter").orElse("");
     var encoding = KeyEncoding.of(request);
-    int limit = Math.min(request.intParameter("max-keys", FileQuery.MAX_LIMIT), FileQuery.MAX_LIMIT);
+    int limit =
+        Math.min(request.intParameter("max-keys", FileQuery.MAX_LIMIT), FileQuery.MAX_LIMIT);
     var after = afterKey.isEmpty() ? "" : call.bucket() + "/" + afterKey;
     var page =
         limit == 0
@@ -131,7 +137,8 @@ final class ListOperations {
     return withCommonPrefixes(call, list);
   }
 
-  private static XmlBuilder entry(S3RequestContext call, PartialListing list, String element, FileVersion file) {
+  private static XmlBuilder entry(
+      S3RequestContext call, PartialListing list, String element, FileVersion file) {
     var entry =
         new XmlBuilder(element)
             .add("Key", list.encoding().encode(call.keyOf(file.path())))

@@ -29,7 +29,8 @@ record MultipartLayout(List<Long> bytes) {
       var sides = run.split("\\*", 2);
       bytes.addAll(Collections.nCopies(Integer.parseInt(sides[0]), Long.valueOf(sides[1])));
     }
-    return Optional.of(new MultipartLayout(bytes)).filter(it -> it.totalBytes(bytes.size()) == file.sizeBytes());
+    return Optional.of(new MultipartLayout(bytes))
+        .filter(it -> it.totalBytes(bytes.size()) == file.sizeBytes());
   }
 
   /// Returns the metadata to add; empty if the encoding would be too long.

@@ -25,7 +25,8 @@ final class MultipartOperations {
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
 
-  MultipartOperations(VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+  MultipartOperations(
+      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
     this.files = files;
     this.buckets = buckets;
     this.versions = versions;
@@ -34,7 +35,9 @@ final class MultipartOperations {
   S3Response initiate(S3RequestContext call) throws IOException {
     var path = call.authorizedPath(UserRole.OPERATOR);
     var checksum =
-        MultipartChecksum.of(call.request().headers()).map(MultipartChecksum::fields).orElse(Map.of());
+        MultipartChecksum.of(call.request().headers())
+            .map(MultipartChecksum::fields)
+            .orElse(Map.of());
     var metadata = new HashMap<>(ObjectMetadataMapper.fromRequest(call.request()));
     metadata.putAll(checksum);
     buckets.requireAndRegister(call.bucket());
@@ -45,7 +48,8 @@ final class MultipartOperations {
 
   S3Response putPart(S3RequestContext call) throws IOException {
     var upload = requireUpload(call, UserRole.OPERATOR);
-    var wanted = MultipartChecksum.of(upload.metadata()).map(MultipartChecksum::algorithm).orElse(null);
+    var wanted =
+        MultipartChecksum.of(upload.metadata()).map(MultipartChecksum::algorithm).orElse(null);
     var headers = new HashMap<String, String>();
     var checksum = new AtomicReference<>("");
     var body =
@@ -64,10 +68,12 @@ final class MultipartOperations {
   /// The bytes pass through the gateway, because the part's ETag is their MD5.
   S3Response copyPart(S3RequestContext call) throws IOException {
     var upload = requireUpload(call, UserRole.OPERATOR);
-    return versions.resolveAndRun(() -> versions.source(call), source -> copyPart(call, source, upload));
+    return versions.resolveAndRun(
+        () -> versions.source(call), source -> copyPart(call, source, upload));
   }
 
-  private S3Response copyPart(S3RequestContext call, FileVersion source, MultipartUpload upload) throws IOException {
+  private S3Response copyPart(S3RequestContext call, FileVersion source, MultipartUpload upload)
+      throws IOException {
     var header = call.request().header("x-amz-copy-source-range");
     var range =
         header.isPresent()
@@ -75,7 +81,8 @@ final class MultipartOperations {
             : new ByteRange(0, source.sizeBytes());
     VerifyingPayloadStream.checkSize(range.lengthBytes());
     var algorithm = MultipartChecksum.of(upload.metadata()).map(MultipartChecksum::algorithm);
-    var digest = algorithm.orElse(ChecksumAlgorithm.CRC32C).newDigest(); // the fallback is cheap and unused
+    var digest =
+        algorithm.orElse(ChecksumAlgorithm.CRC32C).newDigest(); // the fallback is cheap and unused
     MultipartUpload.Part part;
     try (var bytes =
         new DigestInputStream(files.read(source, range.offset(), range.lengthBytes()), digest)) {
@@ -84,7 +91,10 @@ final class MultipartOperations {
               upload.id(),
               partNumber(call),
               bytes,
-              () -> algorithm.map(it -> new ChecksumAlgorithm.ChecksumValue(it, digest.digest()).text()).orElse(""));
+              () ->
+                  algorithm
+                      .map(it -> new ChecksumAlgorithm.ChecksumValue(it, digest.digest()).text())
+                      .orElse(""));
     }
     return S3Response.of(addPartDetails(XmlBuilder.result("CopyPartResult"), part, algorithm))
         .with(versions.header("x-amz-copy-source-version-id", source));
@@ -100,7 +110,9 @@ final class MultipartOperations {
             .add("ETag", ConditionalHeaders.quoted(file.etag()));
     ChecksumAlgorithm.ChecksumValue.find(file.metadata())
         .ifPresent(digestValue ->
-            result.add(digestValue.algorithm().element(), digestValue.text()).add("ChecksumType", digestValue.type()));
+            result
+                .add(digestValue.algorithm().element(), digestValue.text())
+                .add("ChecksumType", digestValue.type()));
     return S3Response.of(result).with(versions.finishWrite(file));
   }
 
@@ -124,7 +136,8 @@ final class MultipartOperations {
             .add("MaxParts", limit)
             .add("IsTruncated", page.size() < rest.size());
     for (var part : page) {
-      var entry = new XmlBuilder("Part").add("PartNumber", part.number()).add("Size", part.sizeBytes());
+      var entry =
+          new XmlBuilder("Part").add("PartNumber", part.number()).add("Size", part.sizeBytes());
       result.add(addPartDetails(entry, part, algorithm));
     }
     return S3Response.of(result);
@@ -173,14 +186,16 @@ final class MultipartOperations {
     return S3Response.of(result);
   }
 
-  private FileVersion complete(S3RequestContext call, MultipartUpload upload, CompletedPartList list) throws IOException {
+  private FileVersion complete(
+      S3RequestContext call, MultipartUpload upload, CompletedPartList list) throws IOException {
     var parts = list.resolve(mapNotFound(() -> files.parts(upload.id())));
     var size = Long.toString(parts.stream().mapToLong(MultipartUpload.Part::sizeBytes).sum());
     if (!call.request().header("x-amz-mp-object-size").orElse(size).equals(size)) {
       throw Code.INVALID_REQUEST.exception(
           "the total part size of %s bytes does not match x-amz-mp-object-size".formatted(size));
     }
-    var digestValue = MultipartChecksum.of(upload.metadata()).map(checksum -> checksum.combine(parts));
+    var digestValue =
+        MultipartChecksum.of(upload.metadata()).map(checksum -> checksum.combine(parts));
     var claimed = ChecksumAlgorithm.ChecksumValue.find(call.request().headers());
     if (claimed.isPresent() && digestValue.filter(claimed.get()::matches).isEmpty()) {
       throw Code.BAD_DIGEST.exception(
@@ -188,7 +203,9 @@ final class MultipartOperations {
               + " the upload was created");
     }
     var more =
-        new HashMap<>(new MultipartLayout(parts.stream().map(MultipartUpload.Part::sizeBytes).toList()).toMetadata());
+        new HashMap<>(
+            new MultipartLayout(parts.stream().map(MultipartUpload.Part::sizeBytes).toList())
+                .toMetadata());
     digestValue.ifPresent(it -> more.put(it.algorithm().header(), it.text()));
     more.putAll(versions.beginWrite(call.bucket(), upload.path()));
     var precondition = ConditionalHeaders.writePrecondition(call.request(), files, upload.path());
@@ -196,7 +213,8 @@ final class MultipartOperations {
   }
 
   /// Handles a retry by a client that lost the response.
-  private FileVersion findCompleted(S3RequestContext call, CompletedPartList list) throws IOException {
+  private FileVersion findCompleted(S3RequestContext call, CompletedPartList list)
+      throws IOException {
     return files
         .head(call.authorizedPath(UserRole.OPERATOR))
         .filter(file -> list.etag().equals(Optional.of(file.etag())))
@@ -223,7 +241,8 @@ final class MultipartOperations {
   private static int partNumber(S3RequestContext call) throws S3Exception {
     int number = call.request().intParameter("partNumber", 0);
     if (number < 1 || number > MultipartUpload.MAX_PARTS) {
-      throw Code.INVALID_ARGUMENT.exception("the part number must be between 1 and " + MultipartUpload.MAX_PARTS);
+      throw Code.INVALID_ARGUMENT.exception(
+          "the part number must be between 1 and " + MultipartUpload.MAX_PARTS);
     }
     return number;
   }
@@ -238,7 +257,8 @@ final class MultipartOperations {
   }
 
   private static S3Exception noSuchUpload() {
-    return Code.NO_SUCH_UPLOAD.exception("the upload does not exist; it may have been completed or aborted");
+    return Code.NO_SUCH_UPLOAD.exception(
+        "the upload does not exist; it may have been completed or aborted");
   }
 
   private static XmlBuilder result(String root, S3RequestContext call) {
@@ -253,8 +273,11 @@ final class MultipartOperations {
         .add("StorageClass", "STANDARD");
   }
 
-  private static XmlBuilder addPartDetails(XmlBuilder element, MultipartUpload.Part part, Optional<ChecksumAlgorithm> algorithm) {
-    element.add("LastModified", part.modifiedAt()).add("ETag", ConditionalHeaders.quoted(part.etag()));
+  private static XmlBuilder addPartDetails(
+      XmlBuilder element, MultipartUpload.Part part, Optional<ChecksumAlgorithm> algorithm) {
+    element
+        .add("LastModified", part.modifiedAt())
+        .add("ETag", ConditionalHeaders.quoted(part.etag()));
     algorithm.ifPresent(it -> element.add(it.element(), part.checksum()));
     return element;
   }

@@ -42,7 +42,8 @@ final class ObjectMetadataMapper {
     for (var header : request.headers().entrySet()) {
       var name = header.getKey();
       if (STANDARD_HEADERS.contains(name) || name.startsWith(USER_PREFIX)) {
-        if (!HeaderValidator.isHeaderName(name) || !PRINTABLE.matcher(header.getValue()).matches()) {
+        if (!HeaderValidator.isHeaderName(name)
+            || !PRINTABLE.matcher(header.getValue()).matches()) {
           throw Code.INVALID_ARGUMENT.exception(
               "metadata must be ASCII; encode other characters as in RFC 2047");
         }
@@ -51,7 +52,8 @@ final class ObjectMetadataMapper {
       }
     }
     if (bytes > MAX_BYTES) {
-      throw Code.METADATA_TOO_LARGE.exception("metadata must not exceed %d bytes".formatted(MAX_BYTES));
+      throw Code.METADATA_TOO_LARGE.exception(
+          "metadata must not exceed %d bytes".formatted(MAX_BYTES));
     }
     metadata.computeIfPresent("content-encoding", (_, value) -> withoutAwsChunked(value));
     metadata.remove("content-encoding", "");

@@ -19,7 +19,8 @@ final class ObjectOperations {
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
 
-  ObjectOperations(VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+  ObjectOperations(
+      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
     this.files = files;
     this.buckets = buckets;
     this.versions = versions;
@@ -30,7 +31,8 @@ final class ObjectOperations {
     var metadata = new HashMap<>(ObjectMetadataMapper.fromRequest(call.request()));
     var precondition = ConditionalHeaders.writePrecondition(call.request(), files, path);
     var body =
-        call.payload().enableChecksum(null, value -> metadata.put(value.algorithm().header(), value.text()));
+        call.payload()
+            .enableChecksum(null, value -> metadata.put(value.algorithm().header(), value.text()));
     body.requireFramed();
     buckets.requireAndRegister(call.bucket());
     metadata.putAll(versions.beginWrite(call.bucket(), path));
@@ -109,14 +111,16 @@ final class ObjectOperations {
     return versions.resolveAndRun(() -> versions.source(call), source -> copy(call, source, path));
   }
 
-  private S3Response copy(S3RequestContext call, FileVersion source, String path) throws IOException {
+  private S3Response copy(S3RequestContext call, FileVersion source, String path)
+      throws IOException {
     var request = call.request();
     var metadata =
         switch (request.header("x-amz-metadata-directive").orElse("COPY")) {
           case "COPY" -> null;
           case "REPLACE" -> new HashMap<>(ObjectMetadataMapper.fromRequest(request));
           default ->
-              throw Code.INVALID_ARGUMENT.exception("the metadata directive must be COPY or REPLACE");
+              throw Code.INVALID_ARGUMENT.exception(
+                  "the metadata directive must be COPY or REPLACE");
         };
     if (metadata != null) {
       ChecksumAlgorithm.ChecksumValue.find(source.metadata())
@@ -124,12 +128,15 @@ final class ObjectOperations {
       MultipartLayout.of(source).ifPresent(sizes -> metadata.putAll(sizes.toMetadata()));
     } else if (source.path().equals(path)
         && !request.header(ObjectVersionResolver.COPY_SOURCE).orElse("").contains("?")) {
-      throw Code.INVALID_REQUEST.exception("cannot copy an object to itself without replacing its metadata");
+      throw Code.INVALID_REQUEST.exception(
+          "cannot copy an object to itself without replacing its metadata");
     }
     buckets.requireAndRegister(call.bucket());
     var stored = new HashMap<>(metadata == null ? source.metadata() : metadata);
     stored.putAll(versions.beginWrite(call.bucket(), path));
-    var file = files.copy(source.id(), path, stored, ConditionalHeaders.writePrecondition(request, files, path));
+    var file =
+        files.copy(
+            source.id(), path, stored, ConditionalHeaders.writePrecondition(request, files, path));
     var result =
         XmlBuilder.result("CopyObjectResult")
             .add("LastModified", file.modifiedAt())
@@ -165,6 +172,8 @@ final class ObjectOperations {
   }
 
   private static Map<String, String> checksum(FileVersion file) {
-    return ChecksumAlgorithm.ChecksumValue.find(file.metadata()).map(ChecksumAlgorithm.ChecksumValue::headers).orElse(Map.of());
+    return ChecksumAlgorithm.ChecksumValue.find(file.metadata())
+        .map(ChecksumAlgorithm.ChecksumValue::headers)
+        .orElse(Map.of());
   }
 }

@@ -44,7 +44,10 @@ final class ObjectVersionResolver {
 
   /// The object that a call reads.
   FileVersion target(S3RequestContext call) throws IOException {
-    return requireVersion(call.bucket(), call.authorizedPath(UserRole.VIEWER), call.request().query().get("versionId"));
+    return requireVersion(
+        call.bucket(),
+        call.authorizedPath(UserRole.VIEWER),
+        call.request().query().get("versionId"));
   }
 
   /// The object that a call copies, if its conditions hold.
@@ -55,7 +58,8 @@ final class ObjectVersionResolver {
       throw Code.INVALID_ARGUMENT.exception("invalid copy source: expected BUCKET/KEY");
     }
     var version = parts.length == 2 ? PercentEncoding.parameters(parts[1]).get("versionId") : null;
-    var file = requireVersion(names[0], call.authorizedPath(UserRole.VIEWER, names[0], names[1]), version);
+    var file =
+        requireVersion(names[0], call.authorizedPath(UserRole.VIEWER, names[0], names[1]), version);
     var conditions = new ConditionalHeaders(call.request(), COPY_SOURCE + "-");
     conditions.requireMatch(file);
     if (conditions.isNotModified(file)) {
@@ -66,7 +70,8 @@ final class ObjectVersionResolver {
 
   /// Resolves an object and runs the handler, retrying if the object is replaced in between. A read
   /// that races with a write thus sees either the old or the new object.
-  S3Response resolveAndRun(ClusterOperation<FileVersion> find, VersionHandler handler) throws IOException {
+  S3Response resolveAndRun(ClusterOperation<FileVersion> find, VersionHandler handler)
+      throws IOException {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       var file = find.run();
       try {
@@ -77,13 +82,15 @@ final class ObjectVersionResolver {
         }
       }
     }
-    throw Code.SLOW_DOWN.exception("the object is being overwritten faster than it can be read; try again");
+    throw Code.SLOW_DOWN.exception(
+        "the object is being overwritten faster than it can be read; try again");
   }
 
   /// Returns the versions and delete markers with this ID, newest first. IDs are cluster-wide, so
   /// the path must match too. Several can be `null` if some were in the trash, or if a write was
   /// interrupted before it removed the previous one.
-  List<FileVersion> findById(BucketVersioning versioning, String path, String version) throws IOException {
+  List<FileVersion> findById(BucketVersioning versioning, String path, String version)
+      throws IOException {
     if (!version.equals(NULL)) {
       return files.version(parseId(version)).filter(it -> it.path().equals(path)).stream().toList();
     }
@@ -127,7 +134,8 @@ final class ObjectVersionResolver {
     return header(name, versioningOf(file), file);
   }
 
-  private static Map<String, String> header(String name, BucketVersioning versioning, FileVersion file) {
+  private static Map<String, String> header(
+      String name, BucketVersioning versioning, FileVersion file) {
     return versioning.isNull(file) ? Map.of() : Map.of(name, versioning.idOf(file));
   }
 

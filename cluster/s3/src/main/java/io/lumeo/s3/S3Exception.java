@@ -101,7 +101,8 @@ public final class S3Exception extends IOException {
     return switch (failure.code()) {
       case NOT_FOUND -> Code.NO_SUCH_KEY.exception("the object does not exist");
       case STALE, ALREADY_EXISTS ->
-          Code.PRECONDITION_FAILED.exception("the object does not match the request's preconditions");
+          Code.PRECONDITION_FAILED.exception(
+              "the object does not match the request's preconditions");
       case INVALID, REFUSED -> Code.INVALID_REQUEST.exception(String.valueOf(failure.getMessage()));
       case NO_SPACE -> Code.INSUFFICIENT_STORAGE.exception("the cluster is full");
       case BUSY -> Code.SLOW_DOWN.exception("the cluster is busy; try again");

@@ -3,9 +3,9 @@ package io.lumeo.s3;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.PercentEncoding;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.s3.auth.AwsSignatureV4;
@@ -28,7 +28,8 @@ final class S3Handler implements HttpServer.Handler {
   private final AdmissionController admission =
       new AdmissionController(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
-  S3Handler(VersionedFileStore files, @Nullable String domain, InstantSource clock, RequestLog log) {
+  S3Handler(
+      VersionedFileStore files, @Nullable String domain, InstantSource clock, RequestLog log) {
 
     this.log = log;
     this.domain = domain;
@@ -111,10 +112,17 @@ final class S3Handler implements HttpServer.Handler {
     exchange.markAuthenticated("key " + signature.keyId());
     var slowClientDetector = new SlowClientDetector(System::nanoTime);
     exchange.setTransferListener(slowClientDetector);
-    exchange.onClose(admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect));
+    exchange.onClose(
+        admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect));
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";
     return router.dispatch(
-        new S3RequestContext(request, issued.key(), names[0], key, new VerifyingPayloadStream(request, chain), logger));
+        new S3RequestContext(
+            request,
+            issued.key(),
+            names[0],
+            key,
+            new VerifyingPayloadStream(request, chain),
+            logger));
   }
 }

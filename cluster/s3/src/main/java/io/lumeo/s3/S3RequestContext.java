@@ -30,7 +30,8 @@ record S3RequestContext(
     require(role, caller.allowsPrefix(path));
     if (path.getBytes(UTF_8).length > FileVersion.MAX_PATH_BYTES) {
       throw Code.KEY_TOO_LONG.exception(
-          "the key is too long: BUCKET/KEY must not exceed %d bytes".formatted(FileVersion.MAX_PATH_BYTES));
+          "the key is too long: BUCKET/KEY must not exceed %d bytes"
+              .formatted(FileVersion.MAX_PATH_BYTES));
     }
     if (path.contains("\0")) {
       throw Code.INVALID_ARGUMENT.exception("an object key must not contain NUL");
@@ -57,7 +58,10 @@ record S3RequestContext(
     if (!caller.role().includes(role)) {
       throw Code.ACCESS_DENIED.exception(
           "this operation requires the %s role, but access key '%s' has the %s role"
-              .formatted(JsonRecordMapper.enumName(role), caller.name(), JsonRecordMapper.enumName(caller.role())));
+              .formatted(
+                  JsonRecordMapper.enumName(role),
+                  caller.name(),
+                  JsonRecordMapper.enumName(caller.role())));
     }
   }
 }

@@ -36,7 +36,9 @@ final class S3RequestLogger {
     action = S3Router.operation(request);
     target = request.path().substring(1);
     request.parameter("versionId").ifPresent(it -> details.put("version", truncate(it)));
-    request.header(ObjectVersionResolver.COPY_SOURCE).ifPresent(it -> details.put("source", truncate(it)));
+    request
+        .header(ObjectVersionResolver.COPY_SOURCE)
+        .ifPresent(it -> details.put("source", truncate(it)));
     if (AUDITED_BUCKET_METHODS.contains(request.method()) && target.matches("[^/]+/?")) {
       kind = Kind.AUDIT;
     }
@@ -63,7 +65,8 @@ final class S3RequestLogger {
       own.put("error", error.code().text);
     }
     var status = Integer.toString(error == null ? 204 : error.code().status);
-    log.add(new RequestLog.Entry(Kind.ACCESS, principal, "s3", "DELETE", truncate(path), status, own));
+    log.add(
+        new RequestLog.Entry(Kind.ACCESS, principal, "s3", "DELETE", truncate(path), status, own));
   }
 
   /// Logs the request. Call this before sending the response, which may fail.
@@ -71,7 +74,9 @@ final class S3RequestLogger {
     details.put("answerBytes", response.lengthBytes());
     details.put("ms", (System.nanoTime() - startNanos) / 1_000_000);
     var status = Integer.toString(response.status());
-    log.add(new RequestLog.Entry(kind, principal, "s3", truncate(action), truncate(target), status, details));
+    log.add(
+        new RequestLog.Entry(
+            kind, principal, "s3", truncate(action), truncate(target), status, details));
   }
 
   private static String truncate(String text) {

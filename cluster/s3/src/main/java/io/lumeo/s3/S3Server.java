@@ -3,9 +3,9 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
+import io.lumeo.http.TlsCertificateFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// An S3 server for the cluster's files, with path-style and virtual-hosted addressing. It is
 /// stateless, so several instances can serve one endpoint.
 ///
-/// [S3Handler] verifies a request's [io.lumeo.s3.auth.AwsSignatureV4] and passes it to the [S3Router].
-/// Operations obtain paths only from [S3RequestContext], which authorizes them, and bodies only as a [VerifyingPayloadStream].
+/// [S3Handler] verifies a request's [io.lumeo.s3.auth.AwsSignatureV4] and passes it to the
+/// [S3Router]. Operations obtain paths only from [S3RequestContext], which authorizes them, and
+/// bodies only as a [VerifyingPayloadStream].
 public final class S3Server implements AutoCloseable {
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
@@ -27,7 +28,7 @@ public final class S3Server implements AutoCloseable {
   /// Starts a server.
   ///
   /// @param domain in lower case: requests to `BUCKET.domain` address that bucket; null for path
-  ///     style only
+  ///   style only
   /// @param certificates null for plain HTTP
   /// @param files not closed with the server
   /// @param log records each request

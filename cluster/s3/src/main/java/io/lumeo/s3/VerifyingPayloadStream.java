@@ -27,7 +27,8 @@ public final class VerifyingPayloadStream extends BulkInputStream {
 
   private final S3Request request;
   private final InputStream decoded;
-  private final Map<ChecksumAlgorithm, MessageDigest> digests = new EnumMap<>(ChecksumAlgorithm.class);
+  private final Map<ChecksumAlgorithm, MessageDigest> digests =
+      new EnumMap<>(ChecksumAlgorithm.class);
   private final byte @Nullable [] signedSha256;
   private final byte @Nullable [] md5;
 
@@ -42,13 +43,18 @@ public final class VerifyingPayloadStream extends BulkInputStream {
   /// Wraps the body of a request.
   ///
   /// @throws S3Exception if a length or digest header is invalid, or the length exceeds 5 GiB
-  public VerifyingPayloadStream(S3Request request, ChunkSignatureVerifier chain) throws S3Exception {
+  public VerifyingPayloadStream(S3Request request, ChunkSignatureVerifier chain)
+      throws S3Exception {
     this.request = request;
-    var mode = request.header(AwsSignatureV4.CONTENT_SHA256).orElse(AwsSignatureV4.UNSIGNED_PAYLOAD);
+    var mode =
+        request.header(AwsSignatureV4.CONTENT_SHA256).orElse(AwsSignatureV4.UNSIGNED_PAYLOAD);
     signedSha256 = mode.matches("\\p{XDigit}{64}") ? HexFormat.of().parseHex(mode) : null;
     decoded = signedSha256 == null ? decode(request.body(), mode, chain) : request.body();
     lengthBytes =
-        length(decoded instanceof AwsChunkedInputStream ? "x-amz-decoded-content-length" : "content-length");
+        length(
+            decoded instanceof AwsChunkedInputStream
+                ? "x-amz-decoded-content-length"
+                : "content-length");
     md5 = md5(request);
     if (signedSha256 != null) {
       compute(ChecksumAlgorithm.SHA256);
@@ -76,13 +82,15 @@ public final class VerifyingPayloadStream extends BulkInputStream {
   /// @param required an algorithm to compute even if the request has no checksum; null for none
   /// @param listener receives the checksum, if any, just before the stream ends
   /// @throws S3Exception if the request names an unknown or conflicting algorithm
-  public VerifyingPayloadStream enableChecksum(@Nullable ChecksumAlgorithm required, Consumer<ChecksumAlgorithm.ChecksumValue> listener)
+  public VerifyingPayloadStream enableChecksum(
+      @Nullable ChecksumAlgorithm required, Consumer<ChecksumAlgorithm.ChecksumValue> listener)
       throws S3Exception {
     algorithm = required;
     onChecksum = listener;
     var trailer = request.header(TRAILER);
     if (trailer.isPresent()) {
-      selectAlgorithm(ChecksumAlgorithm.parse(trailer.get().replaceFirst("(?i)^x-amz-checksum-", "")));
+      selectAlgorithm(
+          ChecksumAlgorithm.parse(trailer.get().replaceFirst("(?i)^x-amz-checksum-", "")));
     }
     for (var each : ChecksumAlgorithm.values()) {
       if (request.header(each.header()).isPresent()) {
@@ -119,14 +127,18 @@ public final class VerifyingPayloadStream extends BulkInputStream {
     }
     var computed = new EnumMap<ChecksumAlgorithm, byte[]>(ChecksumAlgorithm.class);
     digests.forEach((kind, digest) -> computed.put(kind, digest.digest()));
-    if (signedSha256 != null && !MessageDigest.isEqual(signedSha256, computed.get(ChecksumAlgorithm.SHA256))) {
-      throw Code.CONTENT_SHA256_MISMATCH.exception("the body does not match its signed SHA-256 hash");
+    if (signedSha256 != null
+        && !MessageDigest.isEqual(signedSha256, computed.get(ChecksumAlgorithm.SHA256))) {
+      throw Code.CONTENT_SHA256_MISMATCH.exception(
+          "the body does not match its signed SHA-256 hash");
     }
     if (md5 != null && !MessageDigest.isEqual(md5, computed.get(ChecksumAlgorithm.MD5))) {
       throw Code.BAD_DIGEST.exception("the body does not match its Content-MD5");
     }
     if (algorithm != null) {
-      var value = new ChecksumAlgorithm.ChecksumValue(algorithm, Objects.requireNonNull(computed.get(algorithm)));
+      var value =
+          new ChecksumAlgorithm.ChecksumValue(
+              algorithm, Objects.requireNonNull(computed.get(algorithm)));
       verify(value);
       onChecksum.accept(value);
     }
@@ -136,7 +148,9 @@ public final class VerifyingPayloadStream extends BulkInputStream {
   private void verify(ChecksumAlgorithm.ChecksumValue value) throws S3Exception {
     var name = value.algorithm().header();
     var trailers =
-        decoded instanceof AwsChunkedInputStream chunks ? chunks.trailers() : Map.<String, String>of();
+        decoded instanceof AwsChunkedInputStream chunks
+            ? chunks.trailers()
+            : Map.<String, String>of();
     var trailed = request.header(TRAILER).map(_ -> trailers.getOrDefault(name, ""));
     if (differs(value, request.header(name)) || differs(value, trailed)) {
       throw Code.BAD_DIGEST.exception("the body does not match its " + name);
@@ -168,7 +182,8 @@ public final class VerifyingPayloadStream extends BulkInputStream {
           new AwsChunkedInputStream(body, chain);
       default ->
           throw Code.INVALID_ARGUMENT.exception(
-              AwsSignatureV4.CONTENT_SHA256 + " must be a SHA-256 hash or a supported payload type");
+              AwsSignatureV4.CONTENT_SHA256
+                  + " must be a SHA-256 hash or a supported payload type");
     };
   }
 
@@ -186,7 +201,8 @@ public final class VerifyingPayloadStream extends BulkInputStream {
 
   static void checkSize(long bytes) throws S3Exception {
     if (bytes > MAX_BYTES) {
-      throw Code.ENTITY_TOO_LARGE.exception("the body must not exceed 5 GiB; use a multipart upload");
+      throw Code.ENTITY_TOO_LARGE.exception(
+          "the body must not exceed 5 GiB; use a multipart upload");
     }
   }
 

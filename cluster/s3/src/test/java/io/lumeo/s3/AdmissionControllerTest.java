@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.http.HttpConnectionLimiter;
-import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpLimits;
+import io.lumeo.http.ServerExchange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 class AdmissionControllerTest {
   private final List<Client> disconnected = new ArrayList<>();
   private long nanos;
-  private final AdmissionController admission = new AdmissionController(4, 3, Duration.ZERO, () -> nanos);
+  private final AdmissionController admission =
+      new AdmissionController(4, 3, Duration.ZERO, () -> nanos);
   private boolean leavesAtOnce = true;
 
   private final class Client {
@@ -115,7 +116,8 @@ class AdmissionControllerTest {
   }
 
   /// To a client that takes so long for each 16 KiB; 1 MiB a second is 15.6 ms.
-  private void download(SlowClientDetector slowClientDetector, int mebibytes, int millisASlice) throws IOException {
+  private void download(SlowClientDetector slowClientDetector, int mebibytes, int millisASlice)
+      throws IOException {
     var client =
         new OutputStream() {
           @Override
@@ -130,7 +132,8 @@ class AdmissionControllerTest {
         };
     var connections = new HttpConnectionLimiter(HttpLimits.DEFAULT, Set.of());
     var end = new InetSocketAddress(0);
-    try (var exchange = new ServerExchange(connections, new HttpConnectionLimiter.Endpoints(end, end))) {
+    try (var exchange =
+        new ServerExchange(connections, new HttpConnectionLimiter.Endpoints(end, end))) {
       exchange.setTransferListener(slowClientDetector);
       exchange.body(client).write(new byte[mebibytes << 20]);
     } finally {

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
@@ -66,12 +66,15 @@ record CephClient(CommandRunner commands, CephSettings settings) {
       all.addAll(List.of("--namespace", namespace));
     }
     all.addAll(List.of(arguments));
-    return commandLine("rados", "--client-mount-timeout=" + CONNECT_SECONDS, all.toArray(String[]::new));
+    return commandLine(
+        "rados", "--client-mount-timeout=" + CONNECT_SECONDS, all.toArray(String[]::new));
   }
 
   private List<String> commandLine(String program, String timeoutOption, String... arguments) {
     var line = new ArrayList<>(List.of(program, timeoutOption));
-    settings.connectionOptions().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
+    settings
+        .connectionOptions()
+        .forEach((option, value) -> line.addAll(List.of("--" + option, value)));
     line.addAll(List.of(arguments));
     return List.copyOf(line);
   }
@@ -161,7 +164,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
         new Denied(
             missing.find()
                 ? ("the keyring %s is missing on %s; install it, or set the 'keyring'"
-                    + " option to the correct file")
+                        + " option to the correct file")
                     .formatted(
                         HumanFormat.sanitize(KEY.matcher(missing.group(1)).replaceAll("…")),
                         commands.host())

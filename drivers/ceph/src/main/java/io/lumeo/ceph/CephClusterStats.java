@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,7 +43,8 @@ record CephClusterStats(Map<Long, PoolSpace> spaces, List<HealthCheck> checks) {
   /// A health check as Ceph reports it.
   record HealthCheck(String code, String summary, List<String> details) {}
 
-  static CephClusterStats parse(CephJsonValue df, CephJsonValue health) throws StorageSystemException {
+  static CephClusterStats parse(CephJsonValue df, CephJsonValue health)
+      throws StorageSystemException {
     var spaces = new HashMap<Long, PoolSpace>();
     for (var pool : df.at("pools").elements()) {
       var poolStats = pool.at("stats");
@@ -126,7 +127,8 @@ record CephClusterStats(Map<Long, PoolSpace> spaces, List<HealthCheck> checks) {
                   : "add an OSD or delete data"));
     }
     if (!spaces.containsKey(pool.id())) {
-      return new HealthStatus(HealthStatus.State.UNKNOWN, "no Ceph manager is reporting the pool's usage");
+      return new HealthStatus(
+          HealthStatus.State.UNKNOWN, "no Ceph manager is reporting the pool's usage");
     }
     return DEGRADING.stream()
         .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))

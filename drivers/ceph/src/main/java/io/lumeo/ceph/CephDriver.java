@@ -2,8 +2,8 @@ package io.lumeo.ceph;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,15 +27,12 @@ public final class CephDriver implements StorageDriver {
   @Override
   public Map<String, String> options() {
     return Map.of(
-        "client",
-            "the ssh destination of the host that runs the Ceph tools (default: this host)",
+        "client", "the ssh destination of the host that runs the Ceph tools (default: this host)",
         "privileges", "'sudo' to run the Ceph tools through sudo",
         "conf", "the absolute path of a non-default ceph.conf on the client host",
         "user", "the Ceph user, without 'client.' (default: admin)",
-        "keyring",
-            "the absolute path of a non-default keyring on the client host",
-        "pools",
-            "a comma-separated list of pools to manage (default: all RBD pools)");
+        "keyring", "the absolute path of a non-default keyring on the client host",
+        "pools", "a comma-separated list of pools to manage (default: all RBD pools)");
   }
 
   @Override

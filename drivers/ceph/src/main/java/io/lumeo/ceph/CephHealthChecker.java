@@ -6,9 +6,9 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 
 /// Reports a cluster's problems: Ceph's own health checks, and risks that Ceph does not report. Not
 /// thread-safe.
-record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor advisor, ProblemCollector problems) {
+record CephHealthChecker(
+    CephClient client, CephInventory scan, RemedyAdvisor advisor, ProblemCollector problems) {
   /// The detail lines shown per check; `ceph health detail` has the rest.
   private static final int MAX_DETAILS = 3;
 
@@ -52,7 +53,8 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
 
   /// @param versions the output of `ceph versions`
   /// @param unused the last access time of each unused image, by uuid
-  HealthCheckResult diagnose(CephJsonValue versions, Map<String, Instant> unused) throws StorageSystemException {
+  HealthCheckResult diagnose(CephJsonValue versions, Map<String, Instant> unused)
+      throws StorageSystemException {
     scan.stats().checks().stream()
         .filter(check -> !REDUNDANT_CHECKS.contains(check.code()) && !concernsListedPools(check))
         .forEach(this::check);
@@ -148,14 +150,18 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
               ProblemCode.CLOCK_SKEW,
               check,
               look("time-sync-status"),
-              Remedy.manual(
-                  "Synchronize all monitor hosts with the same time servers."));
+              Remedy.manual("Synchronize all monitor hosts with the same time servers."));
       case "OSD_FLAGS" ->
           add(
               ProblemCode.FLAG_LEFT_SET,
               check,
               look("health", "detail"),
-              adminRemedy("When maintenance is finished, run: {command}", "osd", "unset-group", "FLAG", "NAME"));
+              adminRemedy(
+                  "When maintenance is finished, run: {command}",
+                  "osd",
+                  "unset-group",
+                  "FLAG",
+                  "NAME"));
       default ->
           problems.add(
               ProblemCode.TOOL_WARNING,
@@ -165,7 +171,8 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
     }
   }
 
-  private void add(ProblemCode code, CephClusterStats.HealthCheck check, Remedy query, Remedy remedy) {
+  private void add(
+      ProblemCode code, CephClusterStats.HealthCheck check, Remedy query, Remedy remedy) {
     problems.add(code, check.code(), describe(check), List.of(query, remedy));
   }
 
@@ -194,7 +201,9 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
                 ProblemCode.FLAG_LEFT_SET,
                 flag,
                 "the flag %s is set".formatted(flag),
-                List.of(adminRemedy("When maintenance is finished, run: {command}", "osd", "unset", flag))));
+                List.of(
+                    adminRemedy(
+                        "When maintenance is finished, run: {command}", "osd", "unset", flag))));
   }
 
   private void checkVersions(CephJsonValue daemons) throws StorageSystemException {
@@ -204,7 +213,8 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
           "%d × %s"
               .formatted(
                   daemons.at(version).asLong(),
-                  HumanFormat.sanitize(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
+                  HumanFormat.sanitize(
+                      version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
     }
     if (counts.size() > 1) {
       problems.add(
@@ -277,8 +287,10 @@ record CephHealthChecker(CephClient client, CephInventory scan, RemedyAdvisor ad
                     advisor.deleteOldestSnapshot(volume).stream(),
                     Stream.of(
                         Remedy.inspect(
-                            client.displayCommand("rbd", "du", listing.namespace().spec(image.path()))),
-                        Remedy.manual("Delete the oldest snapshots, or reduce the policy's retention.")))
+                            client.displayCommand(
+                                "rbd", "du", listing.namespace().spec(image.path()))),
+                        Remedy.manual(
+                            "Delete the oldest snapshots, or reduce the policy's retention.")))
                 .toList());
       }
     }

@@ -2,21 +2,21 @@ package io.lumeo.ceph;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.TimedOut;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// @param defaultDataPools keyed by pool id
 /// @param warnings warnings not specific to a namespace
 /// @param mappings keyed by spec
-/// @param written the results of [CephStateReader#writtenBytes] by namespace uuid; empty in an outline
+/// @param written the results of [CephStateReader#writtenBytes] by namespace uuid; empty in an
+///   outline
 /// @param times the results of [CephStateReader#snapshotTimes] by namespace uuid
 record CephInventory(
     Instant takenAt,
@@ -83,13 +84,14 @@ record CephInventory(
       scan.times.put(namespace.uuid(), reader.snapshotTimes(listing));
       if (withSizes && !listing.all().isEmpty()) {
         try {
-          scan.written.put(namespace.uuid(), reader.writtenBytes(namespace, listing.warnings()::add));
+          scan.written.put(
+              namespace.uuid(), reader.writtenBytes(namespace, listing.warnings()::add));
         } catch (CommandFailed | TimedOut | NotFound e) {
           listing
               .warnings()
               .add(
                   ("cannot measure the images of %s: %s; if an image is slow to measure,"
-                      + " run 'rbd object-map rebuild'")
+                          + " run 'rbd object-map rebuild'")
                       .formatted(namespace.spec(), e.getMessage()));
         }
       }
@@ -114,7 +116,9 @@ record CephInventory(
             .filter(Objects::nonNull);
     return Stream.concat(
             listings.stream().map(NamespaceListing::namespace),
-            Stream.concat(defaultDataPools.values().stream(), ofImages).distinct().map(map::defaultNamespace))
+            Stream.concat(defaultDataPools.values().stream(), ofImages)
+                .distinct()
+                .map(map::defaultNamespace))
         .distinct()
         .toList();
   }
@@ -125,7 +129,8 @@ record CephInventory(
 
   /// Returns the pool that stores a volume's data. A namespace has no space of its own.
   RbdNamespace dataPool(RbdVolume item) {
-    return map.defaultNamespace(Objects.requireNonNullElse(item.image().dataPool(), item.namespace().pool()));
+    return map.defaultNamespace(
+        Objects.requireNonNullElse(item.image().dataPool(), item.namespace().pool()));
   }
 
   /// The uuid of `dataPool`, unless that is the namespace itself.
@@ -179,7 +184,8 @@ record CephInventory(
                         client.displayCommand(
                             "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE"))
                     .withInstruction("Add an OSD, or raise the quota: {command}"));
-    var capabilities = EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
+    var capabilities =
+        EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       capabilities.add(StorageCapability.EXTEND_DATA);
     }
@@ -198,7 +204,8 @@ record CephInventory(
             SnapshotNamingRules.DEFAULT,
             remedies,
             List.of(),
-            unlessOwn(map.defaultNamespace(defaultDataPools.getOrDefault(pool.id(), pool)), namespace),
+            unlessOwn(
+                map.defaultNamespace(defaultDataPools.getOrDefault(pool.id(), pool)), namespace),
             namespace.name().isEmpty() ? sharing : PoolTraits.SpaceSharing.ALL_SPACE),
         null,
         stats.usage(pool),
@@ -213,7 +220,8 @@ record CephInventory(
 
   /// @param uuids by specs
   /// @param identity the options by which a client finds the cluster and its key
-  private Volume volume(RbdVolume item, Map<String, String> uuids, SortedMap<String, String> identity) {
+  private Volume volume(
+      RbdVolume item, Map<String, String> uuids, SortedMap<String, String> identity) {
     var namespace = item.namespace();
     var mapping = RbdDeviceMapping.of(item, mappings).orElse(null);
     var tags = item.tags();

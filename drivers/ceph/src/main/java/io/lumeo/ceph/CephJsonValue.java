@@ -25,7 +25,8 @@ record CephJsonValue(String program, String path, @Nullable Object value) {
 
   static CephJsonValue parse(String program, String output) throws CommandFailed {
     try {
-      return new CephJsonValue(program, "", output.isBlank() ? null : Json.readOutput(program, output));
+      return new CephJsonValue(
+          program, "", output.isBlank() ? null : Json.readOutput(program, output));
     } catch (InvalidJsonException e) {
       throw new CommandFailed(String.valueOf(e.getMessage()), e);
     }
@@ -45,7 +46,9 @@ record CephJsonValue(String program, String path, @Nullable Object value) {
       return List.of();
     }
     if (value instanceof List<?> elements) {
-      return elements.stream().map(element -> new CephJsonValue(program, path + "[]", element)).toList();
+      return elements.stream()
+          .map(element -> new CephJsonValue(program, path + "[]", element))
+          .toList();
     }
     throw unexpected();
   }

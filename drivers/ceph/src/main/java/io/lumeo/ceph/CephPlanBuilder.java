@@ -6,8 +6,8 @@ import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.Plan;
@@ -52,7 +52,11 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
 
   /// @param listings the affected namespaces, starting with the plan's own
   CephPlanBuilder(
-      PlanId id, CephClient client, ImageUsageProbe probe, String inspectorTag, List<NamespaceListing> listings) {
+      PlanId id,
+      CephClient client,
+      ImageUsageProbe probe,
+      String inspectorTag,
+      List<NamespaceListing> listings) {
     super(id);
     this.client = client;
     this.probe = probe;
@@ -65,7 +69,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     client = plan.client;
     probe = plan.probe;
     shared = plan.shared;
-    listing = shared.listings.stream().filter(it -> it.contains(image)).findFirst().orElse(plan.listing);
+    listing =
+        shared.listings.stream().filter(it -> it.contains(image)).findFirst().orElse(plan.listing);
   }
 
   /// The builder of the same plan for the snapshots of an image, which may be in another namespace.
@@ -95,7 +100,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     if (!item.isRemovable()) {
       throw new Refused(
           ("'%s' was not created by Lumeo (no tag lumeo.managed), and another tool may"
-              + " depend on it; remove it with rbd")
+                  + " depend on it; remove it with rbd")
               .formatted(item.name()));
     }
     probe.checkNotInUse(item);
@@ -166,7 +171,12 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   }
 
   private void addRemoveStep(RbdVolume item, List<String> arguments) {
-    step("permanently remove '%s'".formatted(item.name()), CephStep.Action.REMOVE, item, "", arguments);
+    step(
+        "permanently remove '%s'".formatted(item.name()),
+        CephStep.Action.REMOVE,
+        item,
+        "",
+        arguments);
   }
 
   CephClient client() {
@@ -263,8 +273,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
             omapCommand("rmomapkey", CephStep.NEW_KEY)));
   }
 
-  /// Labels a volume created by [#addCreateStep] and gives it its final name. An image is not rolled back
-  /// after that, since a client may have written to it.
+  /// Labels a volume created by [#addCreateStep] and gives it its final name. An image is not
+  /// rolled back after that, since a client may have written to it.
   void publish(String path, String name, RbdVolumeLabel label) {
     labelNew(path, name, label);
     rename(path, "", "assign the name '%s'".formatted(name), name, path.contains("@"));
@@ -286,7 +296,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   private List<String> omapCommand(String verb, String... arguments) {
     return client.rados(
         listing.namespace(),
-        Stream.concat(Stream.of(verb, RbdVolumeLabel.OBJECT), Stream.of(arguments)).toArray(String[]::new));
+        Stream.concat(Stream.of(verb, RbdVolumeLabel.OBJECT), Stream.of(arguments))
+            .toArray(String[]::new));
   }
 
   private void renameInCeph(RbdVolume item, String name) throws StorageSystemException {
@@ -321,7 +332,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   }
 
   /// Adds an irreversible step on an existing volume.
-  void step(String title, CephStep.Action action, RbdVolume item, Object value, List<String> arguments) {
+  void step(
+      String title, CephStep.Action action, RbdVolume item, Object value, List<String> arguments) {
     step(
         title,
         new CephStep(
@@ -354,7 +366,11 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     if (!actions.isEmpty()) {
       shared.listings.forEach(it -> written.add(it.namespace().pool()));
     }
-    if (!Set.of(CephStep.Action.LABEL, CephStep.Action.RENAME, CephStep.Action.PROTECT, CephStep.Action.RESTORE)
+    if (!Set.of(
+            CephStep.Action.LABEL,
+            CephStep.Action.RENAME,
+            CephStep.Action.PROTECT,
+            CephStep.Action.RESTORE)
         .containsAll(actions)) {
       shared.touched.stream()
           .map(item -> item.image().dataPool())
@@ -365,7 +381,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
       if (pool.isFull()) {
         throw new OutOfSpace(
             ("pool %s is full and accepts only deletions; raise its quota, add an OSD, or"
-                + " delete a snapshot with --now")
+                    + " delete a snapshot with --now")
                 .formatted(pool.name()),
             0);
       }

@@ -26,8 +26,7 @@ record CephPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
   }
 
   private static Unsupported unsupported(Change change) {
-    return new Unsupported(
-        "change '%s' is not supported on Ceph".formatted(change.kind()));
+    return new Unsupported("change '%s' is not supported on Ceph".formatted(change.kind()));
   }
 
   void plan(Change change) throws StorageSystemException {

@@ -23,7 +23,7 @@ record CephSettings(
   private static final String PATH = "/[\\w./+@-]+";
 
   /// @throws InvalidArgument if an option is invalid; the message omits the value, which may be a
-  ///     key
+  ///   key
   static CephSettings of(String system, Map<String, String> options) throws InvalidArgument {
     var patterns =
         Map.of(
@@ -71,7 +71,9 @@ record CephSettings(
     try {
       var ssh =
           SshCommandRunner.forDestination(
-              client, SshCommandRunner.defaultRuntimeDirectory(name -> Optional.ofNullable(System.getenv(name))));
+              client,
+              SshCommandRunner.defaultRuntimeDirectory(
+                  name -> Optional.ofNullable(System.getenv(name))));
       return sudo ? ssh.withSudo() : ssh;
     } catch (IllegalArgumentException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));

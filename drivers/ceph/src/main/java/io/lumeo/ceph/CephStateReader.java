@@ -76,7 +76,10 @@ final class CephStateReader {
     var host = client.prefetch(List.of(df, health));
     var checks = host.queryJson(health);
     var stats = CephClusterStats.parse(host.queryJson(df), checks);
-    var poolTotals = checks.at("checks").at("MGR_DOWN").isPresent() ? Optional.<CephJsonValue>empty() : poolTotals();
+    var poolTotals =
+        checks.at("checks").at("MGR_DOWN").isPresent()
+            ? Optional.<CephJsonValue>empty()
+            : poolTotals();
     if (poolTotals.isPresent()) {
       lastSpaces = stats.withPoolTotals(poolTotals.get()).spaces();
     }
@@ -88,7 +91,8 @@ final class CephStateReader {
 
   /// Empty if no manager responds or the user lacks manager capabilities.
   private Optional<CephJsonValue> poolTotals() throws StorageSystemException {
-    var query = CephClient.jsonCommand(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER_TIMEOUT);
+    var query =
+        CephClient.jsonCommand(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER_TIMEOUT);
     try {
       var result = client.run(query);
       return result.succeeded()
@@ -102,7 +106,8 @@ final class CephStateReader {
   /// Returns the namespaces of the managed pools.
   ///
   /// @param warnings receives a message for each one skipped
-  List<RbdNamespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageSystemException {
+  List<RbdNamespace> namespaces(OsdMap map, Consumer<String> warnings)
+      throws StorageSystemException {
     var wanted = client.settings().pools();
     for (var name : wanted) {
       if (map.pool(name).isEmpty()) {
@@ -140,7 +145,7 @@ final class CephStateReader {
     if (!addressable) {
       warnings.accept(
           ("skipping the images of '%s': rbd cannot address a name that contains '/' or '@'"
-              + " or starts with '-'")
+                  + " or starts with '-'")
               .formatted(HumanFormat.sanitize(prefix + name)));
     }
     return addressable;
@@ -148,7 +153,8 @@ final class CephStateReader {
 
   /// Reads only the images of these paths, at a few processes each. Snapshot labels are read only
   /// for the named snapshots.
-  NamespaceListing read(OsdMap map, RbdNamespace namespace, List<String> paths) throws StorageSystemException {
+  NamespaceListing read(OsdMap map, RbdNamespace namespace, List<String> paths)
+      throws StorageSystemException {
     var images = new ArrayList<RbdImage>();
     var labels = new HashMap<String, RbdVolumeLabel>();
     for (var name : paths.stream().map(RbdVolume::imageIn).distinct().toList()) {
@@ -178,13 +184,15 @@ final class CephStateReader {
 
   /// Rereads these items of a listing. For an item that `rbd` cannot find by name, only the label
   /// is reread.
-  NamespaceListing refresh(OsdMap map, NamespaceListing seen, List<RbdVolume> items) throws StorageSystemException {
+  NamespaceListing refresh(OsdMap map, NamespaceListing seen, List<RbdVolume> items)
+      throws StorageSystemException {
     var namespace = seen.namespace();
     var paths = items.stream().filter(RbdVolume::isFoundByPath).map(RbdVolume::path).toList();
     var all = new ArrayList<>(read(map, namespace, paths).all());
     for (var item : items) {
       if (!item.isFoundByPath()) {
-        all.add(new RbdVolume(namespace, item.image(), item.snapshot(), label(namespace, item.key())));
+        all.add(
+            new RbdVolume(namespace, item.image(), item.snapshot(), label(namespace, item.key())));
       }
     }
     return new NamespaceListing(namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
@@ -197,7 +205,8 @@ final class CephStateReader {
       return RbdVolumeLabel.NONE;
     }
     try {
-      return RbdVolumeLabel.parseValue(client.output(command, result).lines().toList()).orElse(RbdVolumeLabel.NONE);
+      return RbdVolumeLabel.parseValue(client.output(command, result).lines().toList())
+          .orElse(RbdVolumeLabel.NONE);
     } catch (NotFound _) {
       return RbdVolumeLabel.NONE; // the namespace has no labels yet
     }
@@ -208,9 +217,12 @@ final class CephStateReader {
     if (!client.settings().manages(namespace.pool())) {
       return NamespaceListing.empty(namespace);
     }
-    var images = withListingLimits(CephClient.jsonCommand(client.rbd("ls", "--long", namespace.spec())));
+    var images =
+        withListingLimits(CephClient.jsonCommand(client.rbd("ls", "--long", namespace.spec())));
     var trash = CephClient.jsonCommand(client.rbd("trash", "ls", namespace.spec()));
-    var labels = withListingLimits(HostCommand.of(client.rados(namespace, "listomapvals", RbdVolumeLabel.OBJECT)));
+    var labels =
+        withListingLimits(
+            HostCommand.of(client.rados(namespace, "listomapvals", RbdVolumeLabel.OBJECT)));
     var host = client.prefetch(List.of(images, trash, labels));
     var listed = host.run(images);
     for (int attempt = 1;
@@ -222,7 +234,8 @@ final class CephStateReader {
     var all =
         new ArrayList<>(
             RbdImage.parse(
-                CephJsonValue.parse("rbd", isPartial ? listed.stdout() : client.output(images, listed))));
+                CephJsonValue.parse(
+                    "rbd", isPartial ? listed.stdout() : client.output(images, listed))));
     var unreadable = new TreeSet<String>();
     if (isPartial) {
       for (var name : client.queryJson(client.rbd("ls", namespace.spec())).elements()) {
@@ -283,7 +296,8 @@ final class CephStateReader {
   Optional<OsdMap.RadosPool> defaultDataPool(OsdMap map, OsdMap.RadosPool pool)
       throws StorageSystemException {
     if (map.mayHaveDataPool(pool)) {
-      for (var option : client.queryJson(client.rbd("config", "pool", "list", pool.name())).elements()) {
+      for (var option :
+          client.queryJson(client.rbd("config", "pool", "list", pool.name())).elements()) {
         if (option.at("name").text().equals("rbd_default_data_pool")) {
           return map.pool(option.at("value").text()).filter(other -> other.id() != pool.id());
         }
@@ -297,7 +311,8 @@ final class CephStateReader {
     return command.withTimeout(LISTING_TIMEOUT).withOutputLimit(1 << 30);
   }
 
-  private List<RbdImage> trashed(RbdNamespace namespace, CephJsonValue rows) throws StorageSystemException {
+  private List<RbdImage> trashed(RbdNamespace namespace, CephJsonValue rows)
+      throws StorageSystemException {
     var names = new LinkedHashMap<String, String>();
     for (var row : rows.elements()) {
       names.put(row.at("id").text(), row.at("name").text());
@@ -354,9 +369,11 @@ final class CephStateReader {
     return times;
   }
 
-  private Map<String, Long> snapshotTimes(RbdNamespace namespace, RbdImage image) throws StorageSystemException {
+  private Map<String, Long> snapshotTimes(RbdNamespace namespace, RbdImage image)
+      throws StorageSystemException {
     var times = new HashMap<String, Long>();
-    for (var row : queryIfExists(client.rbd("snap", "ls", namespace.spec(image.name()))).elements()) {
+    for (var row :
+        queryIfExists(client.rbd("snap", "ls", namespace.spec(image.name()))).elements()) {
       times.put(
           image.id() + "." + row.at("id").asLong(),
           row.at("timestamp").time().map(Instant::getEpochSecond).orElse(NONE));
@@ -367,7 +384,8 @@ final class CephStateReader {
   /// Returns the size of the objects written since the previous snapshot, by key, from `rbd du`.
   ///
   /// @param warnings receives a message for each image with an invalid object map
-  Map<String, Long> writtenBytes(RbdNamespace namespace, Consumer<String> warnings) throws StorageSystemException {
+  Map<String, Long> writtenBytes(RbdNamespace namespace, Consumer<String> warnings)
+      throws StorageSystemException {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
     var query = withListingLimits(CephClient.jsonCommand(du));
@@ -380,7 +398,8 @@ final class CephStateReader {
             warnings.accept(
                 "%s is slow to measure because its object map is invalid; rebuild it: %s"
                     .formatted(spec, client.displayCommand("rbd", "object-map", "rebuild", spec))));
-    for (var row : CephJsonValue.parse("rbd", client.output(query, result)).at("images").elements()) {
+    for (var row :
+        CephJsonValue.parse("rbd", client.output(query, result)).at("images").elements()) {
       var snapshot = row.at("snapshot_id");
       written.put(
           row.at("id").text() + (snapshot.isPresent() ? "." + snapshot.asLong() : ""),
@@ -397,7 +416,8 @@ final class CephStateReader {
   /// The addresses of the clients that have an image open for writing.
   List<String> watchers(RbdVolume image) throws StorageSystemException {
     var addresses = new ArrayList<String>();
-    for (var watcher : client.queryJson(client.rbd("status", image.spec())).at("watchers").elements()) {
+    for (var watcher :
+        client.queryJson(client.rbd("status", image.spec())).at("watchers").elements()) {
       addresses.add(watcher.at("address").text());
     }
     return addresses;
@@ -406,14 +426,18 @@ final class CephStateReader {
   /// Whether an image is unchanged since a snapshot.
   ///
   /// @param useObjectMap whether to trust the object map instead of checking every object
-  boolean isUnchangedSince(RbdNamespace namespace, String image, String snapshot, boolean useObjectMap)
+  boolean isUnchangedSince(
+      RbdNamespace namespace, String image, String snapshot, boolean useObjectMap)
       throws StorageSystemException {
     var diff =
         new ArrayList<>(client.rbd("diff", "--from-snap=" + snapshot, namespace.spec(image)));
     if (useObjectMap) {
       diff.add("--whole-object");
     }
-    return client.queryJson(CephClient.jsonCommand(diff).withTimeout(LISTING_TIMEOUT)).elements().isEmpty();
+    return client
+        .queryJson(CephClient.jsonCommand(diff).withTimeout(LISTING_TIMEOUT))
+        .elements()
+        .isEmpty();
   }
 
   private CephJsonValue queryIfExists(List<String> line) throws StorageSystemException {

@@ -6,7 +6,7 @@ import java.util.List;
 ///
 /// @param targets the volumes that it creates or changes; several only for a group snapshot
 /// @param key Ceph's ids of the target; empty for a volume that this plan creates, which is found
-///     by path
+///   by path
 /// @param value the desired state, as defined by the action
 /// @param undo empty if the step is irreversible
 record CephStep(

@@ -9,8 +9,8 @@ import io.lumeo.storage.StorageSystemException.TimedOut;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.StepFailedException;
 import io.lumeo.storage.plan.PlanStepRunner;
+import io.lumeo.storage.plan.StepFailedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 /// Runs the steps of one Ceph plan. Not thread-safe.
 ///
 /// Listing a namespace opens every image in it. A new plan, which was just revalidated, therefore
-/// relies on exit statuses and lists only after a failure. A resumed plan, or one whose [NamespaceLease] has
-/// expired, lists before every step.
+/// relies on exit statuses and lists only after a failure. A resumed plan, or one whose
+/// [NamespaceLease] has expired, lists before every step.
 final class CephStepRunner implements PlanStepRunner<CephStep> {
   /// A little longer than the limit in the step itself.
   private static final Duration GROUP_SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
@@ -82,7 +82,11 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   /// outlasted them. No other Lumeo instance can then change them before the step starts.
   private void refreshUnderLease(CephStep step) throws StorageSystemException {
     var seen =
-        step.targets().stream().map(CephStep.Target::namespace).distinct().map(this::listing).toList();
+        step.targets().stream()
+            .map(CephStep.Target::namespace)
+            .distinct()
+            .map(this::listing)
+            .toList();
     var items = affectedItems(step);
     for (int attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
       for (var listing : seen) {
@@ -94,7 +98,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
       }
     }
     throw new TimedOut(
-        "Ceph is responding too slowly to change '%s' under a lock; try again".formatted(step.path()));
+        "Ceph is responding too slowly to change '%s' under a lock; try again"
+            .formatted(step.path()));
   }
 
   /// Returns the existing items that a step creates or changes.
@@ -114,7 +119,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   private Optional<RbdVolume> published(CephStep rename) {
     var uuids =
         draft.steps().stream()
-            .filter(it -> it.action() == CephStep.Action.LABEL && it.targets().equals(rename.targets()))
+            .filter(
+                it -> it.action() == CephStep.Action.LABEL && it.targets().equals(rename.targets()))
             .flatMap(it -> RbdVolumeLabel.fromJson(it.value()).map(RbdVolumeLabel::uuid).stream())
             .toList();
     return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
@@ -139,7 +145,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   @Override
   public boolean isRerunOnResume(CephStep step) {
-    return step.action() == CephStep.Action.ROLL_BACK || step.action() == CephStep.Action.REPEATABLE;
+    return step.action() == CephStep.Action.ROLL_BACK
+        || step.action() == CephStep.Action.REPEATABLE;
   }
 
   @Override
@@ -156,7 +163,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   /// An image whose removal was interrupted cannot be opened, only removed again.
   private boolean isPartiallyRemoved(CephStep step) {
-    return step.action() == CephStep.Action.REMOVE && listing(step).unreadable().contains(step.path());
+    return step.action() == CephStep.Action.REMOVE
+        && listing(step).unreadable().contains(step.path());
   }
 
   @Override
@@ -164,7 +172,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     var item = find(step);
     return switch (step.action()) {
       case CREATE -> item.isPresent();
-      case LABEL -> item.filter(it -> Json.writeString(it.label()).equals(step.value())).isPresent();
+      case LABEL ->
+          item.filter(it -> Json.writeString(it.label()).equals(step.value())).isPresent();
       case RENAME ->
           step.key().isEmpty()
               ? item.isEmpty() && published(step).isPresent()
@@ -172,8 +181,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
       case EXTEND, SHRINK ->
           item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
       case PROTECT ->
-          item.filter(
-                  it -> it.tags().contains(RbdVolume.PROTECTED) == Boolean.parseBoolean(step.value()))
+          item.filter(it ->
+                  it.tags().contains(RbdVolume.PROTECTED) == Boolean.parseBoolean(step.value()))
               .isPresent();
       case RESTORE -> item.filter(it -> !it.image().inRbdTrash()).isPresent();
       case REMOVE -> item.isEmpty() && !listing(step).mayBeUnlisted(step.path());
@@ -236,7 +245,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   /// Whether another process changed state that the step overwrites or relies on.
   private boolean hasConflictingChange(CephStep step, RbdVolume item) {
     return switch (step.action()) {
-      case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.writeString(item.label()));
+      case LABEL ->
+          !List.of(step.value(), step.undo().getLast()).contains(Json.writeString(item.label()));
       case SHRINK -> step.value().equals("0") && !item.label().hidden();
       case ROLL_BACK ->
           listing(step)
@@ -256,7 +266,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   @Override
-  public void run(CephStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+  public void run(CephStep step, ProgressMonitor progress)
+      throws StepFailedException, StorageSystemException {
     if (isSuperseded(step)) {
       return;
     }
@@ -312,7 +323,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
         throw new StepFailedException(
             new Busy(
                 ("'%s' was written while the snapshots were taken, so they are"
-                    + " inconsistent; freeze it on its client, for example with a policy hook")
+                        + " inconsistent; freeze it on its client, for example with a policy hook")
                     .formatted(names[0])));
       }
     }
@@ -324,7 +335,9 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(RbdVolumeLabel.NONE)).isPresent();
     if (isLabeled && !namespace.pool().isFull()) {
-      var _ = client.run(HostCommand.of(client.rados(namespace, "rmomapkey", RbdVolumeLabel.OBJECT, key)));
+      var _ =
+          client.run(
+              HostCommand.of(client.rados(namespace, "rmomapkey", RbdVolumeLabel.OBJECT, key)));
     }
   }
 
@@ -336,7 +349,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
       for (var snapshot : free) {
         client.expectSuccess(
-            HostCommand.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
+            HostCommand.of(
+                Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
       }
     } else if (hasVisibleEffect(step) && (!step.key().isEmpty() || !free.isEmpty())) {
       client.expectSuccess(command(step, step.undo()));

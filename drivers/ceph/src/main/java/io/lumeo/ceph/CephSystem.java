@@ -4,33 +4,33 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.ExecutablePlan;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The RBD images of one Ceph cluster as a [StorageSystem]. Thread-safe.
 final class CephSystem implements StorageSystem {
-  /// The polling limit of [#usage] and [#basicInventory]. Starting `ceph` costs a third of a second of CPU
-  /// time, and the manager's statistics are seconds old anyway.
+  /// The polling limit of [#usage] and [#basicInventory]. Starting `ceph` costs a third of a second
+  /// of CPU time, and the manager's statistics are seconds old anyway.
   private static final Duration STATS_TTL = Duration.ofSeconds(30);
 
   /// How long another host's inspection clone is left alone.
@@ -98,7 +98,8 @@ final class CephSystem implements StorageSystem {
     this.clones = new RbdCloneInspector(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), CephStep.class);
     var dir = state.resolve("locks").resolve(name);
-    this.locks = new NamespaceLockManager(name, client, new PoolLockManager(dir), dir, machine, clock);
+    this.locks =
+        new NamespaceLockManager(name, client, new PoolLockManager(dir), dir, machine, clock);
     this.clock = clock;
   }
 
@@ -142,11 +143,13 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     var scan = scan(true);
     var inventory = scan.inventory(name, client);
     var diagnosis =
-        new CephHealthChecker(client, scan, advisors.apply(inventory), new ProblemCollector(inventory));
+        new CephHealthChecker(
+            client, scan, advisors.apply(inventory), new ProblemCollector(inventory));
     return diagnosis.diagnose(client.queryJson(client.ceph("versions")), unused.find(scan));
   }
 
@@ -249,7 +252,8 @@ final class CephSystem implements StorageSystem {
   }
 
   /// Measures the images that have a matching snapshot.
-  private List<SnapshotSpace> spaces(NamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
+  private List<SnapshotSpace> spaces(
+      NamespaceListing listing, Predicate<RbdVolume> wanted, ProgressMonitor progress)
       throws StorageSystemException {
     var images =
         listing.all().stream()
@@ -325,7 +329,8 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 
@@ -352,7 +357,8 @@ final class CephSystem implements StorageSystem {
 
   private record PlanningResult(List<NamespaceListing> listings, ExecutablePlan<CephStep> draft) {}
 
-  private PlanningResult planFromCurrentState(Change change, PlanId id, OsdMap map) throws StorageSystemException {
+  private PlanningResult planFromCurrentState(Change change, PlanId id, OsdMap map)
+      throws StorageSystemException {
     var subjects = CephPlanner.subjects(change);
     var listings = locations.read(map, subjects);
     var probe = probe();
@@ -373,7 +379,8 @@ final class CephSystem implements StorageSystem {
     }
     var listings = new LinkedHashMap<RbdNamespace, NamespaceListing>();
     for (var subject : CephPlanner.subjects(change)) {
-      var listing = scan.listingOf(subject).orElseThrow(() -> NamespaceListing.notFound(subject, name));
+      var listing =
+          scan.listingOf(subject).orElseThrow(() -> NamespaceListing.notFound(subject, name));
       listings.put(listing.namespace(), listing);
     }
     var probe = new ImageUsageProbe(null, scan.mappings());
@@ -399,10 +406,12 @@ final class CephSystem implements StorageSystem {
     if (!plan.system().equals(name)
         || !PlanId.isValid(plan.id())
         || !plan.pool().matches("[0-9a-f-]+")) {
-      throw new NotFound("plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), name));
+      throw new NotFound(
+          "plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), name));
     }
     if (plan.isEmpty()) {
-      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     return locks.withLocks(
         locations.namespaces(mapFor(plan.change()), CephPlanner.subjects(plan.change())),
@@ -410,7 +419,8 @@ final class CephSystem implements StorageSystem {
         leases -> run(plan, recentMap(), leases, progress));
   }
 
-  private PlanOutcome run(Plan plan, OsdMap map, List<NamespaceLease> leases, ProgressMonitor progress)
+  private PlanOutcome run(
+      Plan plan, OsdMap map, List<NamespaceLease> leases, ProgressMonitor progress)
       throws StorageSystemException {
     var replanned = planFromCurrentState(plan.change(), new PlanId(plan.id()), map);
     var draft = replanned.draft();
@@ -420,9 +430,12 @@ final class CephSystem implements StorageSystem {
         || plan.change() instanceof Change.CompleteCopy) {
       lastPoll = null;
     }
-    var entry = PlanJournalEntry.begin(new ExecutablePlan<>(plan, draft.volumes(), draft.steps()), clock.instant());
+    var entry =
+        PlanJournalEntry.begin(
+            new ExecutablePlan<>(plan, draft.volumes(), draft.steps()), clock.instant());
     var runner =
-        new CephStepRunner(client, reader, locations, map, replanned.listings(), draft, leases, false);
+        new CephStepRunner(
+            client, reader, locations, map, replanned.listings(), draft, leases, false);
     var outcome = new PlanExecutor<>(runner, journal, progress, entry).run();
     locations.applySteps(draft.steps());
     return outcome;
@@ -462,11 +475,13 @@ final class CephSystem implements StorageSystem {
     var createdAt = clone.createdAt();
     return clone.tags().contains(VolumeTags.VERIFY)
         && (clone.tags().contains(locks.inspectorTag())
-            || (createdAt != null && createdAt.plus(REMOTE_INSPECTION_GRACE).isBefore(clock.instant())));
+            || (createdAt != null
+                && createdAt.plus(REMOTE_INSPECTION_GRACE).isBefore(clock.instant())));
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     if (CloneBasedInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
       return inspections().removeLeftover(plan);
     }
@@ -474,7 +489,8 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     return resume(plan, progress, PlanExecutor::undo);
   }
 
@@ -482,7 +498,8 @@ final class CephSystem implements StorageSystem {
     PlanOutcome run(PlanExecutor<CephStep> execution) throws StorageSystemException;
   }
 
-  private PlanOutcome resume(UnfinishedPlan interrupted, ProgressMonitor progress, ResumeAction action)
+  private PlanOutcome resume(
+      UnfinishedPlan interrupted, ProgressMonitor progress, ResumeAction action)
       throws StorageSystemException {
     var plan = interrupted.plan();
     var begun = journal.loadForResume(plan.id());

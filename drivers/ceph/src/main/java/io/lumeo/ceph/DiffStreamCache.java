@@ -44,7 +44,8 @@ final class DiffStreamCache {
     this.client = client;
   }
 
-  synchronized void recordDelta(RbdVolume snapshot, RbdDiffCalculator.DiffRange range, SnapshotDelta delta) {
+  synchronized void recordDelta(
+      RbdVolume snapshot, RbdDiffCalculator.DiffRange range, SnapshotDelta delta) {
     deltas.put(snapshot.uuid(), new CachedDelta(range, delta.written()));
     if (deltas.size() > MAX_DELTAS) {
       deltas.keySet().stream()
@@ -55,7 +56,8 @@ final class DiffStreamCache {
   }
 
   /// The smallest known range that has all of these parts.
-  synchronized RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts) throws StorageSystemException {
+  synchronized RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts)
+      throws StorageSystemException {
     var cached = deltas.get(item.uuid());
     boolean fits =
         cached != null
@@ -69,7 +71,8 @@ final class DiffStreamCache {
   }
 
   /// Returns a stream that can read that offset. The caller closes or releases it.
-  RbdDiffReader acquire(RbdVolume item, RbdDiffCalculator.DiffRange range, long offset) throws StorageSystemException {
+  RbdDiffReader acquire(RbdVolume item, RbdDiffCalculator.DiffRange range, long offset)
+      throws StorageSystemException {
     var left = idleStreams.remove(item.uuid());
     if (left != null) {
       if (left.stream.canRead(range, offset)) {

@@ -117,7 +117,9 @@ final class ImageLocationCache {
     for (var step : steps) {
       var byUuid = locationsIn(step.namespace());
       switch (step.action()) {
-        case LABEL -> RbdVolumeLabel.fromJson(step.value()).ifPresent(label -> applyLabel(byUuid, step.path(), label));
+        case LABEL ->
+            RbdVolumeLabel.fromJson(step.value())
+                .ifPresent(label -> applyLabel(byUuid, step.path(), label));
         case RENAME -> byUuid.replaceAll((_, it) -> it.renamed(step.path(), step.value()));
         case REMOVE -> byUuid.values().removeIf(it -> it.path().equals(step.path()));
         default -> {}
@@ -125,7 +127,8 @@ final class ImageLocationCache {
     }
   }
 
-  private static void applyLabel(Map<String, ImageLocation> byUuid, String path, RbdVolumeLabel label) {
+  private static void applyLabel(
+      Map<String, ImageLocation> byUuid, String path, RbdVolumeLabel label) {
     if (label.hidden()) {
       byUuid.values().removeIf(it -> it.path().equals(path));
     } else if (label.uuid() != null) {

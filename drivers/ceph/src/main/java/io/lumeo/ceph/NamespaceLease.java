@@ -33,7 +33,8 @@ final class NamespaceLease implements AutoCloseable {
   /// @param timeout how long to wait for another holder
   record LeaseHolder(String cookie, Duration timeout) {}
 
-  private NamespaceLease(CephClient client, RbdNamespace namespace, LeaseHolder holder, InstantSource clock) {
+  private NamespaceLease(
+      CephClient client, RbdNamespace namespace, LeaseHolder holder, InstantSource clock) {
     this.client = client;
     this.namespace = namespace;
     this.holder = holder;
@@ -41,7 +42,8 @@ final class NamespaceLease implements AutoCloseable {
   }
 
   /// @throws Busy if another host still holds the lease after the timeout
-  static NamespaceLease acquire(CephClient client, RbdNamespace namespace, LeaseHolder holder, InstantSource clock)
+  static NamespaceLease acquire(
+      CephClient client, RbdNamespace namespace, LeaseHolder holder, InstantSource clock)
       throws StorageSystemException {
     var lease = new NamespaceLease(client, namespace, holder, clock);
     lease.acquire();
@@ -65,7 +67,7 @@ final class NamespaceLease implements AutoCloseable {
       if (!release() && !retries.awaitNextAttempt()) {
         throw new Busy(
             ("%s is being changed by Lumeo on another host; try again, or wait %d minutes"
-                + " if that process was killed")
+                    + " if that process was killed")
                 .formatted(HumanFormat.sanitize(namespace.spec()), LOCK_DURATION.toMinutes()));
       }
     }
@@ -74,7 +76,12 @@ final class NamespaceLease implements AutoCloseable {
   private boolean tryAcquire() throws StorageSystemException {
     acquiredAt = clock.instant();
     try {
-      run("get", "--lock-cookie", holder.cookie(), "--lock-duration", "" + LOCK_DURATION.toSeconds());
+      run(
+          "get",
+          "--lock-cookie",
+          holder.cookie(),
+          "--lock-duration",
+          "" + LOCK_DURATION.toSeconds());
       return true;
     } catch (Busy _) {
       return false;

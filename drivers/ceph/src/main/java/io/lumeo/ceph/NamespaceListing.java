@@ -2,8 +2,8 @@ package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException.NotFound;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,14 +38,19 @@ record NamespaceListing(
           image.snapshots().stream()
               .map(it ->
                   new RbdVolume(
-                      namespace, image, it, labels.getOrDefault(RbdVolume.key(image, it), RbdVolumeLabel.NONE)))
+                      namespace,
+                      image,
+                      it,
+                      labels.getOrDefault(RbdVolume.key(image, it), RbdVolumeLabel.NONE)))
               .toList();
       // An interrupted plan may have moved a copy's uuid to its snapshot without updating this
       // label.
       boolean isHandedOver =
           own.uuid() != null
               && snapshots.stream().anyMatch(it -> Objects.equals(it.label().uuid(), own.uuid()));
-      all.add(new RbdVolume(namespace, image, null, isHandedOver ? RbdVolumeLabel.forHiddenImage(null) : own));
+      all.add(
+          new RbdVolume(
+              namespace, image, null, isHandedOver ? RbdVolumeLabel.forHiddenImage(null) : own));
       all.addAll(snapshots);
     }
     return new NamespaceListing(namespace, all, warnings, unreadable, _ -> false);
@@ -109,8 +114,7 @@ record NamespaceListing(
   }
 
   static NotFound notFound(String uuid, String where) {
-    return new NotFound(
-        "%s no longer exists on %s".formatted(HumanFormat.sanitize(uuid), where));
+    return new NotFound("%s no longer exists on %s".formatted(HumanFormat.sanitize(uuid), where));
   }
 
   Optional<RbdVolume> byKey(String key) {

@@ -75,7 +75,8 @@ record NamespaceLockManager(
   }
 
   private NamespaceLease lease(RbdNamespace namespace) throws StorageSystemException {
-    return NamespaceLease.acquire(client, namespace, new NamespaceLease.LeaseHolder(cookie(namespace), LEASE_TIMEOUT), clock);
+    return NamespaceLease.acquire(
+        client, namespace, new NamespaceLease.LeaseHolder(cookie(namespace), LEASE_TIMEOUT), clock);
   }
 
   private String cookie(RbdNamespace namespace) throws CommandFailed {

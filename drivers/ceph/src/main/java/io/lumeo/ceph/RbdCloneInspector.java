@@ -20,7 +20,8 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeInspec
   /// Ceph forgets a client that was killed after 30 seconds.
   private static final Duration WATCHER_TIMEOUT = Duration.ofSeconds(45);
 
-  InspectionReport inspectClone(String inspection, RbdVolume clone, InspectionRequest request, ProgressMonitor progress)
+  InspectionReport inspectClone(
+      String inspection, RbdVolume clone, InspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var socket = directory(inspection) + "/nbd";
     client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
@@ -38,7 +39,7 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeInspec
       if (!result.succeeded()) {
         throw new CommandFailed(
             ("%s; inspecting a snapshot requires QEMU's RBD driver (Debian package"
-                + " qemu-block-extra)")
+                    + " qemu-block-extra)")
                 .formatted(client.toFailure(serve, result).getMessage()));
       }
       return inspect(inspection, "nbd+unix:///?socket=" + socket, request, progress);

@@ -47,7 +47,12 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
   /// A snapshot that a plan will take.
   ///
   /// @param imageBuilder the builder for the image's namespace
-  private record PlannedSnapshot(CephPlanBuilder imageBuilder, RbdVolume image, String path, String name, RbdVolumeLabel label) {
+  private record PlannedSnapshot(
+      CephPlanBuilder imageBuilder,
+      RbdVolume image,
+      String path,
+      String name,
+      RbdVolumeLabel label) {
     CephStep.Target target() {
       return imageBuilder.target(path);
     }
@@ -57,8 +62,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     var all = new ArrayList<PlannedSnapshot>();
     for (var change : changes) {
       if (change.store() != null) {
-        throw new Unsupported(
-            "Ceph snapshots are thin and need no store; omit the store size");
+        throw new Unsupported("Ceph snapshots are thin and need no store; omit the store size");
       }
 
       var imageBuilder = builder.forImage(change.volume());
@@ -69,7 +73,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
               image,
               temporarySnapshot(image),
               change.name(),
-              imageBuilder.newLabel(imageBuilder.newSnapshot(image.uuid(), change.name(), change.tags()))));
+              imageBuilder.newLabel(
+                  imageBuilder.newSnapshot(image.uuid(), change.name(), change.tags()))));
       builder.expect("a snapshot '%s' of '%s'", change.name(), image.name());
     }
     if (changes.stream().anyMatch(change -> !change.readOnly())) {
@@ -80,7 +85,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     } else {
       addGroupSnapshotStep(all);
     }
-    all.forEach(planned -> planned.imageBuilder().publish(planned.path(), planned.name(), planned.label()));
+    all.forEach(
+        planned -> planned.imageBuilder().publish(planned.path(), planned.name(), planned.label()));
   }
 
   private String temporarySnapshot(RbdVolume image) throws Refused {
@@ -185,7 +191,9 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
   void beginCopy(Change.BeginCopy change) throws StorageSystemException {
 
     var created = builder.newLabel(builder.newCopy(change));
-    var label = new RbdVolumeLabel(created.tags(), created.uuid(), change.name(), created.createdAt(), false);
+    var label =
+        new RbdVolumeLabel(
+            created.tags(), created.uuid(), change.name(), created.createdAt(), false);
 
     var path = "lumeo-copies-" + builder.id().shortId();
     if (change.base() == null) {
@@ -199,15 +207,15 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     var copied = VolumeTags.copySourceIn(base.tags());
 
     var image = builder.listing().imageOf(base);
-    if (copied.isPresent() && NamespaceListing.isHidden(image) && probe.imageMatchesSnapshot(base)) {
+    if (copied.isPresent()
+        && NamespaceListing.isHidden(image)
+        && probe.imageMatchesSnapshot(base)) {
       builder.label(image, label);
     } else {
       addCloneStep(base, base.spec(), path, change.name());
       builder.labelNew(path, change.name(), label);
     }
-    builder.expect(
-        "a volume '%s', based on '%s', to receive the copy",
-        change.name(), base.name());
+    builder.expect("a volume '%s', based on '%s', to receive the copy", change.name(), base.name());
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
@@ -229,7 +237,9 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     var path = temporarySnapshot(image);
     addSnapshotStep(image, path, image.name());
     builder.publish(
-        path, image.name(), new RbdVolumeLabel(tags, image.uuid(), null, builder.id().timestamp(), false));
+        path,
+        image.name(),
+        new RbdVolumeLabel(tags, image.uuid(), null, builder.id().timestamp(), false));
     builder.label(image, RbdVolumeLabel.forHiddenImage(null));
     builder.expect("'%s' is a read-only snapshot", image.name());
   }

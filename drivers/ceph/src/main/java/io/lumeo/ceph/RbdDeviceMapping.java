@@ -2,8 +2,8 @@ package io.lumeo.ceph;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.FileSystemInfo;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,8 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
   }
 
   /// Reads the mappings of one cluster, keyed by spec.
-  static Map<String, RbdDeviceMapping> read(CephClient client, String fsid) throws StorageSystemException {
+  static Map<String, RbdDeviceMapping> read(CephClient client, String fsid)
+      throws StorageSystemException {
     var kernel = CephClient.jsonCommand(client.rbd("device", "list"));
     var nbd = CephClient.jsonCommand(client.rbd("device", "list", "--device-type", "nbd"));
     var host = client.prefetch(List.of(kernel, nbd));
@@ -57,19 +58,22 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
       if (ids.isEmpty() || ids.getFirst().equals(fsid)) {
         mappings.put(
             spec(row),
-            new RbdDeviceMapping(device, fileSystems.get(device), ids.isEmpty() ? "" : ids.getLast()));
+            new RbdDeviceMapping(
+                device, fileSystems.get(device), ids.isEmpty() ? "" : ids.getLast()));
       }
     }
     return mappings;
   }
 
   /// Returns the cluster id and image id; empty unless it is a kernel RBD device.
-  private static List<String> idsOf(CephClient client, String device) throws StorageSystemException {
+  private static List<String> idsOf(CephClient client, String device)
+      throws StorageSystemException {
     if (!device.matches("/dev/rbd\\d+")) {
       return List.of();
     }
     var directory = device.replace("/dev/rbd", "/sys/bus/rbd/devices/");
-    var ids = client.run(HostCommand.of("cat", directory + "/cluster_fsid", directory + "/image_id"));
+    var ids =
+        client.run(HostCommand.of("cat", directory + "/cluster_fsid", directory + "/image_id"));
     return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 
@@ -82,7 +86,8 @@ record RbdDeviceMapping(String device, @Nullable FileSystemInfo fileSystem, Stri
         + (snapshot.isEmpty() || snapshot.equals("-") ? "" : "@" + snapshot);
   }
 
-  private static Map<String, FileSystemInfo> fileSystems(CephJsonValue mounts) throws StorageSystemException {
+  private static Map<String, FileSystemInfo> fileSystems(CephJsonValue mounts)
+      throws StorageSystemException {
     var found = new HashMap<String, FileSystemInfo>();
     for (var mount : mounts.at("filesystems").elements()) {
       var usage =

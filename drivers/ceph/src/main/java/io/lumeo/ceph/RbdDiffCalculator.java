@@ -32,7 +32,8 @@ record RbdDiffCalculator(CephClient client) {
   }
 
   /// Returns the smallest range that covers all differences between a snapshot and a base.
-  static DiffRange range(RbdVolume snapshot, @Nullable RbdVolume base) throws StorageSystemException {
+  static DiffRange range(RbdVolume snapshot, @Nullable RbdVolume base)
+      throws StorageSystemException {
     var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
     return older == null
         ? new DiffRange(snapshot.spec(), "", 0)
@@ -62,11 +63,14 @@ record RbdDiffCalculator(CephClient client) {
       return own;
     }
     var held =
-        base == null ? List.<VolumeRange>of() : diff(range(base, null), snapshot.sizeBytes()).written();
+        base == null
+            ? List.<VolumeRange>of()
+            : diff(range(base, null), snapshot.sizeBytes()).written();
     return new SnapshotDelta(own.written(), VolumeRange.subtract(held, own.written()));
   }
 
-  private SnapshotDelta diff(DiffRange range, long sizeBytes, String... options) throws StorageSystemException {
+  private SnapshotDelta diff(DiffRange range, long sizeBytes, String... options)
+      throws StorageSystemException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     var query =
@@ -84,19 +88,21 @@ record RbdDiffCalculator(CephClient client) {
         (row.at("exists").isTrue() ? written : emptied).add(extent);
       }
     }
-    return new SnapshotDelta(VolumeRange.normalize(written, sizeBytes), VolumeRange.normalize(emptied, sizeBytes));
+    return new SnapshotDelta(
+        VolumeRange.normalize(written, sizeBytes), VolumeRange.normalize(emptied, sizeBytes));
   }
 
   static Unsupported outOfOrder(DiffRange range) {
     return new Unsupported(
         ("rbd lists the extents of %s out of order, which can happen with striped images;"
-            + " copy it with rbd")
+                + " copy it with rbd")
             .formatted(range.spec()));
   }
 
   /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
   /// data written both before and after it.
-  List<SnapshotSpace> spaces(NamespaceListing listing, RbdVolume image, ProgressMonitor progress) throws StorageSystemException {
+  List<SnapshotSpace> spaces(NamespaceListing listing, RbdVolume image, ProgressMonitor progress)
+      throws StorageSystemException {
     var line =
         new ArrayList<>(
             listing.all().stream()
@@ -121,11 +127,14 @@ record RbdDiffCalculator(CephClient client) {
         spaces.add(
             new SnapshotSpace(
                 before.uuid(),
-                VolumeRange.totalBytes(fresh) - VolumeRange.totalBytes(VolumeRange.subtract(fresh, changed)),
+                VolumeRange.totalBytes(fresh)
+                    - VolumeRange.totalBytes(VolumeRange.subtract(fresh, changed)),
                 VolumeRange.totalBytes(held) - VolumeRange.totalBytes(kept)));
       }
       fresh = delta.written();
-      held = VolumeRange.normalize(Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
+      held =
+          VolumeRange.normalize(
+              Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
       before = item;
     }
     return spaces;

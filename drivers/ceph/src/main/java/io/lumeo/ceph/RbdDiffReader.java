@@ -44,7 +44,8 @@ final class RbdDiffReader implements AutoCloseable {
 
   private long dataEnd;
 
-  RbdDiffReader(CephClient client, RbdDiffCalculator.DiffRange range) throws StorageSystemException {
+  RbdDiffReader(CephClient client, RbdDiffCalculator.DiffRange range)
+      throws StorageSystemException {
     this.range = range;
     try {
       pipe = Pipe.open();
@@ -77,7 +78,8 @@ final class RbdDiffReader implements AutoCloseable {
   }
 
   /// Reads into a zero-filled array.
-  void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageSystemException {
+  void read(long offset, byte[] target, int targetOffset, int lengthBytes)
+      throws StorageSystemException {
     position = offset + lengthBytes;
     try {
       while (dataFrom < position) {

@@ -4,8 +4,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -37,7 +37,12 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   private final ByteArrayOutputStream records = new ByteArrayOutputStream();
   private @Nullable RbdDiffReader stream;
 
-  RbdExtentChannel(CephClient client, DiffStreamCache streams, RbdVolume item, List<VolumeRange> parts, boolean writable)
+  RbdExtentChannel(
+      CephClient client,
+      DiffStreamCache streams,
+      RbdVolume item,
+      List<VolumeRange> parts,
+      boolean writable)
       throws StorageSystemException {
     this.client = client;
     this.streams = streams;
@@ -140,7 +145,8 @@ final class RbdExtentChannel implements VolumeRangeChannel {
               .put(RbdDiffReader.END);
       records.reset();
       var line = client.rbd("import-diff", "--no-progress", "--sparse-size", "0", "-", item.spec());
-      client.expectSuccess(HostCommand.of(line).withInput(diff.flip()).withTimeout(Duration.ofMinutes(10)));
+      client.expectSuccess(
+          HostCommand.of(line).withInput(diff.flip()).withTimeout(Duration.ofMinutes(10)));
     }
   }
 

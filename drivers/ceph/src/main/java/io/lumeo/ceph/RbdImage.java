@@ -67,7 +67,8 @@ record RbdImage(
   }
 
   /// Parses `rbd info` and `rbd snap ls`, which do not report locks.
-  static RbdImage parse(String name, CephJsonValue info, List<CephJsonValue> rows, OsdMap map) throws StorageSystemException {
+  static RbdImage parse(String name, CephJsonValue info, List<CephJsonValue> rows, OsdMap map)
+      throws StorageSystemException {
     var snapshots = new ArrayList<RbdSnapshot>();
     for (var row : rows) {
       snapshots.add(

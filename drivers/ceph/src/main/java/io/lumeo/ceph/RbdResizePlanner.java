@@ -48,11 +48,12 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     if (growCommand.isEmpty()) {
       throw new Unsupported(
           ("no ext4, XFS or Btrfs of '%s' is mounted on %s; extend only the volume, then"
-              + " grow the file system where it is mounted")
+                  + " grow the file system where it is mounted")
               .formatted(volume.name(), builder.client().commands().host()));
     }
     var line =
-        new ArrayList<>(ShellWrappers.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
+        new ArrayList<>(
+            ShellWrappers.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growCommand);
     builder.step(
         "grow the file system of '%s'".formatted(volume.name()),
@@ -90,7 +91,9 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     shrink(volume, change.sizeBytes());
     builder.expect(
         "'%s' has %s instead of %s",
-        volume.name(), HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(volume.sizeBytes()));
+        volume.name(),
+        HumanFormat.bytes(change.sizeBytes()),
+        HumanFormat.bytes(volume.sizeBytes()));
   }
 
   void shrink(RbdVolume image, long sizeBytes) throws StorageSystemException {
@@ -120,7 +123,8 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     }
     var to = HumanFormat.bytes(change.sizeBytes());
     if (change.sizeBytes() <= pool.quotaBytes()) {
-      builder.note("the quota of %s is already %s", pool.name(), HumanFormat.bytes(pool.quotaBytes()));
+      builder.note(
+          "the quota of %s is already %s", pool.name(), HumanFormat.bytes(pool.quotaBytes()));
       return;
     }
     builder.step(

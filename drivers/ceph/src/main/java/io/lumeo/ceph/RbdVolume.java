@@ -2,8 +2,8 @@ package io.lumeo.ceph;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.RbdAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// An image or one of its snapshots, with its label: a volume of the model.
 ///
 /// @param snapshot null for the image itself
-record RbdVolume(RbdNamespace namespace, RbdImage image, RbdImage.@Nullable RbdSnapshot snapshot, RbdVolumeLabel label) {
+record RbdVolume(
+    RbdNamespace namespace,
+    RbdImage image,
+    RbdImage.@Nullable RbdSnapshot snapshot,
+    RbdVolumeLabel label) {
   /// A protected snapshot cannot be removed, which the model calls a hold.
   static final String PROTECTED = VolumeTags.hold("rbd-protect");
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// therefore stored in the omap of one object, keyed by Ceph's ids.
 ///
 /// @param uuid null to derive it from the ids. A copy keeps its uuid when it moves from the
-///     receiving image to a snapshot
+///   receiving image to a snapshot
 /// @param name the name of an incoming copy, which differs from its image's; otherwise null
 /// @param hidden whether the image exists only to hold its snapshots
 record RbdVolumeLabel(
@@ -37,7 +37,8 @@ record RbdVolumeLabel(
   static final String OBJECT = "lumeo_labels";
 
   /// The label of a volume that Lumeo has never changed.
-  static final RbdVolumeLabel NONE = new RbdVolumeLabel(Collections.emptySortedSet(), null, null, null, false);
+  static final RbdVolumeLabel NONE =
+      new RbdVolumeLabel(Collections.emptySortedSet(), null, null, null, false);
 
   private static final Pattern LENGTH = Pattern.compile("value \\((\\d{1,6}) bytes\\) :");
   private static final Pattern ROW =
@@ -59,7 +60,7 @@ record RbdVolumeLabel(
   /// a hex dump in which `*` repeats a row.
   ///
   /// @param damaged receives the keys of unreadable labels. Their volumes count as unmanaged and
-  ///     are never removed
+  ///   are never removed
   static Map<String, RbdVolumeLabel> parse(String dump, Consumer<String> damaged) {
     var labels = new HashMap<String, RbdVolumeLabel>();
     for (var entry : dump.split("\n\n", -1)) {
@@ -86,7 +87,8 @@ record RbdVolumeLabel(
   static Optional<RbdVolumeLabel> fromJson(String json) {
     try {
       return Optional.of(
-          JsonRecordMapper.fromStoredTree(Json.read("a label", json.getBytes(UTF_8)), RbdVolumeLabel.class));
+          JsonRecordMapper.fromStoredTree(
+              Json.read("a label", json.getBytes(UTF_8)), RbdVolumeLabel.class));
     } catch (InvalidJsonException _) {
       return Optional.empty();
     }

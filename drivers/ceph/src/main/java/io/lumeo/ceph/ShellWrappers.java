@@ -44,6 +44,11 @@ final class ShellWrappers {
         done; head -c "$behind" /dev/zero; } | sha256sum\
         """;
     return List.of(
-        "sh", "-c", script, "checksum", "" + PaddedDigest.LEADING_PAD_BYTES, "" + PaddedDigest.TRAILING_PAD_BYTES);
+        "sh",
+        "-c",
+        script,
+        "checksum",
+        "" + PaddedDigest.LEADING_PAD_BYTES,
+        "" + PaddedDigest.TRAILING_PAD_BYTES);
   }
 }

@@ -37,7 +37,8 @@ final class UnusedImageDetector {
     int queries = 0;
     for (var image : candidates(scan)) {
       var use = known.get(image.uuid());
-      if ((use == null || use.queriedAt().plus(CACHE_TTL).isBefore(now)) && queries++ < MAX_QUERIES) {
+      if ((use == null || use.queriedAt().plus(CACHE_TTL).isBefore(now))
+          && queries++ < MAX_QUERIES) {
         use = new LastAccess(now, lastUse(image, now));
       }
       if (use != null) {
@@ -72,7 +73,9 @@ final class UnusedImageDetector {
             item -> item.label().createdAt() == null || isLongAgo(item.label().createdAt(), now))
         .sorted(
             Comparator.comparing(item ->
-                Optional.ofNullable(known.get(item.uuid())).map(LastAccess::queriedAt).orElse(Instant.MIN)))
+                Optional.ofNullable(known.get(item.uuid()))
+                    .map(LastAccess::queriedAt)
+                    .orElse(Instant.MIN)))
         .toList();
   }
 

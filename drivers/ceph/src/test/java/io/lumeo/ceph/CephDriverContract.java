@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyResult;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -127,7 +127,8 @@ abstract class CephDriverContract {
   void restoresOrPurgesImagesInRbdTrash() throws StorageSystemException {
     ceph.rbd("create", "--size", SIZE + "B", TENANT + "/theirs");
     ceph.rbd("trash", "mv", TENANT + "/theirs");
-    var trashed = new VolumeNameResolver(ceph.system().basicInventory()).trashed(TENANT + "/theirs");
+    var trashed =
+        new VolumeNameResolver(ceph.system().basicInventory()).trashed(TENANT + "/theirs");
     assertThat(trashed.sizeBytes()).isEqualTo(SIZE);
     assertThat(VolumeTags.trashedUntilIn(trashed.tags())).as("no agent purges it").isEmpty();
 
@@ -137,7 +138,8 @@ abstract class CephDriverContract {
 
     ceph.rbd("trash", "mv", TENANT + "/theirs");
     ceph.apply(new Change.Delete(trashed.uuid(), true));
-    assertThat(ceph.other().queryJson(ceph.other().rbd("trash", "ls", TENANT)).elements()).isEmpty();
+    assertThat(ceph.other().queryJson(ceph.other().rbd("trash", "ls", TENANT)).elements())
+        .isEmpty();
   }
 
   @Test
@@ -166,7 +168,9 @@ abstract class CephDriverContract {
     var here = new NamespaceLease.LeaseHolder("here", Duration.ZERO);
     var there = new NamespaceLease.LeaseHolder("there", Duration.ZERO);
     var clock = InstantSource.system();
-    var _ = NamespaceLease.acquire(ceph.other(), namespace, here, clock); // of a process that is then killed
+    var _ =
+        NamespaceLease.acquire(
+            ceph.other(), namespace, here, clock); // of a process that is then killed
 
     try (var _ = NamespaceLease.acquire(ceph.other(), namespace, here, clock)) {
       assertThatThrownBy(() -> NamespaceLease.acquire(ceph.other(), namespace, there, clock))
@@ -202,7 +206,8 @@ abstract class CephDriverContract {
     return copier.copy(new SnapshotCopyRequest(snapshot, to, name, tags(), "copy"), progress);
   }
 
-  private CopyResult expectCopied(String snapshot, String to, String name) throws StorageSystemException {
+  private CopyResult expectCopied(String snapshot, String to, String name)
+      throws StorageSystemException {
     var copied = copy(snapshot, to, name, ProgressMonitor.none());
     assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))
         .as("where %s differs", name)
@@ -227,7 +232,9 @@ abstract class CephDriverContract {
     var holder =
         String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
     assertThat(ceph.paths(TENANT)).contains(holder + "@copy-1", holder + "@copy-2");
-    assertThat(ceph.system().basicInventory().volumes()).extracting(Volume::name).doesNotContain(holder);
+    assertThat(ceph.system().basicInventory().volumes())
+        .extracting(Volume::name)
+        .doesNotContain(holder);
 
     expectCopied(second.volume(), pool, "source-2");
     ceph.apply(new Change.Delete(first.volume()));

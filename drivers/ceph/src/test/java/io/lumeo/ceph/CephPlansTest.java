@@ -12,21 +12,21 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.FileSystemInfo;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.StorageSystemException.Unsupported;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -74,7 +74,8 @@ class CephPlansTest {
     ceph.write("rbd/db", 0, 4096, 2);
   }
 
-  private void expectRefused(Change change, Class<? extends StorageSystemException> type, String message) {
+  private void expectRefused(
+      Change change, Class<? extends StorageSystemException> type, String message) {
     assertThatThrownBy(() -> ceph.system().plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(message);
@@ -106,7 +107,8 @@ class CephPlansTest {
         new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
     expectRefused(snapshotOf(monday, "again"), Refused.class, "is a snapshot");
     expectRefused(snapshotOf("nothing", "x"), NotFound.class, "no longer exists");
-    expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "not a snapshot of");
+    expectRefused(
+        new Change.RollBack(other, monday, true, null), Refused.class, "not a snapshot of");
     expectRefused(
         new Change.ExtendVolume(db, MIB, FileSystemResize.LEAVE),
         InvalidArgument.class,
@@ -142,7 +144,8 @@ class CephPlansTest {
     var plan = ceph.system().plan(new Change.Delete(db));
     host.image("rbd/db").watched = true;
 
-    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Busy.class);
+    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none()))
+        .isInstanceOf(Busy.class);
     for (var change :
         List.of(
             new Change.Trash(db, DAY),
@@ -168,7 +171,8 @@ class CephPlansTest {
     var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
-    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(StalePlan.class);
+    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none()))
+        .isInstanceOf(StalePlan.class);
   }
 
   @Test
@@ -309,7 +313,8 @@ class CephPlansTest {
 
     var result =
         LocalCommandRunner.direct()
-            .run(HostCommand.of(line).with("PATH", programs + ":/usr/bin:/bin").withInput("a\nb\n"));
+            .run(
+                HostCommand.of(line).with("PATH", programs + ":/usr/bin:/bin").withInput("a\nb\n"));
 
     assertThat(result.succeeded()).isFalse();
     assertThat(programs.resolve("fsfreeze.log")).hasContent("--freeze\n--unfreeze");
@@ -406,7 +411,8 @@ class CephPlansTest {
         assertThat(command).isPositive();
         return;
       }
-      var outcome = ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
+      var outcome =
+          ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
 
       assertThat(seen())
           .as("cut at %d", command)
@@ -420,7 +426,8 @@ class CephPlansTest {
     assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
     var cut = ceph.system().unfinishedPlans().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none()))
+        .isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
     assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
@@ -436,7 +443,8 @@ class CephPlansTest {
   void aStartedShrinkIsFinished() throws StorageSystemException {
     assertThat(isInterrupted(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
     var cut = ceph.system().unfinishedPlans().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none()))
+        .isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
     assertThatThrownBy(() -> ceph.system().resume(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
@@ -468,8 +476,9 @@ class CephPlansTest {
     ceph.rbd("snap", "rm", "rbd/db@monday");
     ceph.rbd("snap", "create", "rbd/db@monday");
 
-    assertThatThrownBy(
-            () -> ceph.system().resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none()))
+    assertThatThrownBy(() ->
+            ceph.system()
+                .resume(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none()))
         .hasMessageContaining("has changed since");
   }
 
@@ -497,7 +506,8 @@ class CephPlansTest {
 
   @Test
   void aLateUndoErasesNoHold() throws StorageSystemException {
-    assertThat(isInterrupted(new Change.SetTags(monday, tags("a", RbdVolume.PROTECTED), tags()), 1)).isTrue();
+    assertThat(isInterrupted(new Change.SetTags(monday, tags("a", RbdVolume.PROTECTED), tags()), 1))
+        .isTrue();
     ceph.apply(new Change.SetTags(monday, tags(VolumeTags.hold("audit")), tags()));
 
     ceph.system().undo(ceph.system().unfinishedPlans().getFirst(), ProgressMonitor.none());
@@ -540,7 +550,8 @@ class CephPlansTest {
   }
 
   @Test
-  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne() throws StorageSystemException {
+  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne()
+      throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "tuesday");
     var tuesday = ceph.volume("rbd/tuesday").uuid();
@@ -633,7 +644,8 @@ class CephPlansTest {
             throw new SimulatedCrash();
           }
         };
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+        .isInstanceOf(SimulatedCrash.class);
     host.before = _ -> {};
     system.resume(system.unfinishedPlans().getFirst(), ProgressMonitor.none());
 

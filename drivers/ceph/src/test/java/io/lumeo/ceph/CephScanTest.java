@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Denied;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
@@ -66,7 +66,10 @@ class CephScanTest {
     ceph.rbd("create", "rbd/a:b", "--size", "8388608B");
     var options = Map.of("conf", "/etc/big.conf", "user", "vm");
     assertThat(
-            CephTestClient.of(host, options, state, InstantSource.system()).system().inventory().volumes())
+            CephTestClient.of(host, options, state, InstantSource.system())
+                .system()
+                .inventory()
+                .volumes())
         .extracting(volume -> volume.attributes().address())
         .containsExactly("rbd:rbd/a\\:b:conf=/etc/big.conf:id=vm");
   }
@@ -238,7 +241,8 @@ class CephScanTest {
     host.rbd.holeBytes = 4 * MIB;
     assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes()).isEqualTo(MIB);
     host.rbd.quotaBytes = 8 * MIB;
-    assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
+    assertThat(ceph.system().basicInventory().pools().getFirst().data().usedBytes())
+        .isEqualTo(5 * MIB);
 
     warn("MGR_DOWN", "no active mgr", false);
 
@@ -247,7 +251,8 @@ class CephScanTest {
 
   @Test
   void scansWorkWithoutAManager() throws StorageSystemException {
-    var denied = inventoryWhere("pg", ScriptedCommandRunner.failure(13, "Error EACCES: access denied"));
+    var denied =
+        inventoryWhere("pg", ScriptedCommandRunner.failure(13, "Error EACCES: access denied"));
     assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);
 
     warn("MGR_DOWN", "no active mgr", true);
@@ -260,7 +265,8 @@ class CephScanTest {
     host.flags.add("noout");
     var options = Map.of("user", "lumeo", "keyring", "/k", "conf", "/c");
 
-    var problem = CephTestClient.of(host, options, state, InstantSource.system()).problems().getFirst();
+    var problem =
+        CephTestClient.of(host, options, state, InstantSource.system()).problems().getFirst();
 
     assertThat(problem.remedies().getFirst().text()).endsWith("ceph --conf /c osd unset noout");
   }
@@ -315,7 +321,8 @@ class CephScanTest {
 
   @Test
   void sizesThatCannotBeCountedCostNoInventory() throws StorageSystemException {
-    var seen = inventoryWhere("du", ScriptedCommandRunner.failure(5, "rbd: du failed: (5) I/O error"));
+    var seen =
+        inventoryWhere("du", ScriptedCommandRunner.failure(5, "rbd: du failed: (5) I/O error"));
 
     assertThat(seen.volumes()).hasSize(2).allMatch(volume -> volume.data() == null);
     assertThat(seen.warnings()).singleElement().asString().contains("cannot measure");
@@ -406,9 +413,12 @@ class CephScanTest {
             Map.of(),
             state,
             InstantSource.system());
-    assertThatThrownBy(odd.system()::inventory).hasMessageContaining("cannot parse the output of ceph at '.fsid'");
+    assertThatThrownBy(odd.system()::inventory)
+        .hasMessageContaining("cannot parse the output of ceph at '.fsid'");
 
-    var mistyped = CephTestClient.of(host, Map.of("pools", "rbd, vsm"), state, InstantSource.system());
-    assertThatThrownBy(mistyped.system()::inventory).hasMessageContaining("pool 'vsm' does not exist");
+    var mistyped =
+        CephTestClient.of(host, Map.of("pools", "rbd, vsm"), state, InstantSource.system());
+    assertThatThrownBy(mistyped.system()::inventory)
+        .hasMessageContaining("pool 'vsm' does not exist");
   }
 }

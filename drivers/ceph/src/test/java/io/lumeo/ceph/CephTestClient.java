@@ -2,12 +2,12 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -33,7 +33,8 @@ record CephTestClient(StorageSystem system, CephClient other) {
   static final long SIZE = 12 * MIB;
 
   /// The driver and others on one host.
-  static CephTestClient of(CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
+  static CephTestClient of(
+      CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
       throws StorageSystemException {
     return new CephTestClient(
         CephDriver.openOnHost(host, "ceph", options, state, clock, VolumeInspector.NONE),
@@ -108,7 +109,8 @@ record CephTestClient(StorageSystem system, CephClient other) {
         .put(data)
         .put((byte) 'e');
     other.expectSuccess(
-        HostCommand.of(other.rbd("import-diff", "--no-progress", "-", spec)).withInput(diff.flip()));
+        HostCommand.of(other.rbd("import-diff", "--no-progress", "-", spec))
+            .withInput(diff.flip()));
   }
 
   /// Reads the full content with a different tool than the driver uses.

@@ -9,12 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -102,7 +102,8 @@ class DataPoolsTest {
 
     host.rbd.quotaBytes = 100 * MIB;
 
-    assertThat(ceph.system().inventory().totalSpace()).isEqualTo(new SpaceUsage(164 * MIB, 70 * MIB));
+    assertThat(ceph.system().inventory().totalSpace())
+        .isEqualTo(new SpaceUsage(164 * MIB, 70 * MIB));
   }
 
   @Test

@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.PaddedDigest;
@@ -32,8 +32,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// An in-memory Ceph cluster and its tools, initially with the single pool `rbd`. [CephDriverContract]
-/// verifies it against real Ceph.
+/// An in-memory Ceph cluster and its tools, initially with the single pool `rbd`.
+/// [CephDriverContract] verifies it against real Ceph.
 final class InMemoryCeph implements CommandRunner {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;

@@ -54,7 +54,8 @@ class ManyImagesTest {
 
     var noon = client.snapshot(image, "noon");
     client.apply(new Change.Rename(image, "renamed"));
-    assertThat(client.system().delta(noon, daily).written()).containsExactly(new VolumeRange(0, 4096));
+    assertThat(client.system().delta(noon, daily).written())
+        .containsExactly(new VolumeRange(0, 4096));
     client.system().open(noon, List.of(new VolumeRange(0, 512)), false).close();
     client.apply(new Change.RollBack(image, noon, true, "safety"));
     var clone = client.createFrom(new Change.CreateClone(noon, "clone", true, tags()), noon);

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
@@ -15,7 +15,8 @@ import java.util.Set;
 
 /// A client of a real Ceph with a kernel of its own, which maps images by its RBD client or by
 /// `rbd-nbd`. A guest is slow, so what only asks or tells the cluster runs on this host.
-record RbdClientVm(CephTestCluster rig, UserModeLinuxGuest guest) implements CommandRunner, AutoCloseable {
+record RbdClientVm(CephTestCluster rig, UserModeLinuxGuest guest)
+    implements CommandRunner, AutoCloseable {
   private static final Set<String> PROGRAMS = Set.of("rbd", "rados", "ceph");
 
   static RbdClientVm boot(CephTestCluster rig) throws IOException {

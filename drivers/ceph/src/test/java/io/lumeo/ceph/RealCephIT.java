@@ -8,20 +8,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ScriptedCommandRunner;
-import io.lumeo.testing.ExternalTool;
-import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -203,7 +203,8 @@ class RealCephIT extends CephDriverContract {
     var copy =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change))
             .copy(
-                new SnapshotCopyRequest(snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
+                new SnapshotCopyRequest(
+                    snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
                 ProgressMonitor.none())
             .volume();
 
@@ -221,7 +222,8 @@ class RealCephIT extends CephDriverContract {
     try (var host = RbdClientVm.boot(rig)) {
       var ceph = client(host, CephTestCluster.POOL);
       for (var kind : List.of("krbd-ext4", "krbd-xfs", "nbd-ext4")) {
-        var image = ceph.createFrom(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
+        var image =
+            ceph.createFrom(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
         host.mountNew("rbd/" + kind, kind.replaceAll("-.*", ""), kind.replaceAll(".*-", ""));
 
         ceph.apply(new Change.ExtendVolume(image, 96 * MIB, Change.FileSystemResize.GROW));

@@ -8,14 +8,14 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -43,7 +43,8 @@ class RecordedCephTest {
 
   /// Of the pool that [RealCephIT] makes.
   static void expectTheExample(CommandRunner host, Path state) throws StorageSystemException {
-    var ceph = CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
+    var ceph =
+        CephTestClient.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =
         ceph.system()
             .diagnose(inventory -> new RemedyAdvisor(inventory, ceph.system()::preview, List.of()));

@@ -78,7 +78,8 @@ class TwoHostsTest {
           }
         };
 
-    assertThatThrownBy(() -> here.system().apply(plan, ProgressMonitor.none())).isInstanceOf(StalePlan.class);
+    assertThatThrownBy(() -> here.system().apply(plan, ProgressMonitor.none()))
+        .isInstanceOf(StalePlan.class);
 
     here.apply(plan.change());
     assertThat(here.volume(monday).tags()).contains("a", HOLD);

@@ -92,13 +92,16 @@ public record DeviceInspector(HostCommandRunner host, Path directory) {
 
   private void lock() throws StorageSystemException {
     try (var _ = DeferredInterrupt.begin()) {
-      host.expectSuccess(HostCommand.of(EncryptionPlanner.closeCommand(mappingName())).withTimeout(LvmStep.SHORT_TIMEOUT));
+      host.expectSuccess(
+          HostCommand.of(EncryptionPlanner.closeCommand(mappingName()))
+              .withTimeout(LvmStep.SHORT_TIMEOUT));
     }
   }
 
   /// Cleans up after an interrupted inspection.
   ///
-  /// @throws StorageSystemException if a command cannot run or the dm-crypt mapping cannot be closed
+  /// @throws StorageSystemException if a command cannot run or the dm-crypt mapping cannot be
+  ///   closed
   public void removeLeftover() throws StorageSystemException {
     new PrivateMount(host, directory).close();
     if (host.run(HostCommand.of("test", "-b", CryptMapping.path(mappingName()))).succeeded()) {

@@ -1,9 +1,9 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.storage.StorageSystemException;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -15,8 +15,8 @@ public record HostCommandRunner(CommandRunner commands) {
 
   /// Runs a command and returns its result regardless of the exit status.
   ///
-  /// @throws StorageSystemException if the command cannot start, times out or is interrupted, or the host
-  ///     is unreachable
+  /// @throws StorageSystemException if the command cannot start, times out or is interrupted, or
+  ///   the host is unreachable
   public CommandResult run(HostCommand command) throws StorageSystemException {
     return call(command.toString(), () -> commands.run(command));
   }
@@ -39,7 +39,8 @@ public record HostCommandRunner(CommandRunner commands) {
       throw switch (e) {
         case HostCommandException.NotStarted _ when SUDO_DENIED.matcher(message(e)).find() ->
             new StorageSystemException.Denied(
-                message(e) + "; allow sudo to run env on that host without a password, or run as root");
+                message(e)
+                    + "; allow sudo to run env on that host without a password, or run as root");
         case HostCommandException.NotStarted notStarted ->
             new StorageSystemException.CommandFailed(message(e), notStarted);
         case HostCommandException.TimedOut _, HostCommandException.Stuck _ ->
@@ -56,8 +57,8 @@ public record HostCommandRunner(CommandRunner commands) {
 
   /// Runs a command and returns its standard output.
   ///
-  /// @throws StorageSystemException if the command cannot run, exits with a non-zero status or exceeds its
-  ///     output limit
+  /// @throws StorageSystemException if the command cannot run, exits with a non-zero status or
+  ///   exceeds its output limit
   public String expectSuccess(HostCommand command) throws StorageSystemException {
     var result = run(command);
     if (!result.succeeded()) {
@@ -75,7 +76,8 @@ public record HostCommandRunner(CommandRunner commands) {
   public StorageSystemException toFailure(HostCommand command, CommandResult result) {
     return new StorageSystemException.CommandFailed(
         "%s on %s exited with status %d: %s"
-            .formatted(command.toShortString(), commands.host(), result.exitCode(), result.errorLine()));
+            .formatted(
+                command.toShortString(), commands.host(), result.exitCode(), result.errorLine()));
   }
 
   private static String message(HostCommandException failure) {

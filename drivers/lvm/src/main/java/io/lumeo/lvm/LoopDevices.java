@@ -24,7 +24,8 @@ public final class LoopDevices {
     try (var _ = DeferredInterrupt.begin()) {
       var loops =
           host.expectSuccess(
-              HostCommand.of("losetup", "--noheadings", "--output", "NAME", "--associated", backing));
+              HostCommand.of(
+                  "losetup", "--noheadings", "--output", "NAME", "--associated", backing));
       for (var loop : loops.lines().toList()) {
         host.expectSuccess(HostCommand.of("losetup", "--detach", loop.strip()));
       }

@@ -23,7 +23,8 @@ public record LvmDriverConfig(
   public LvmDriverConfig {
     if (reservePercent < 0 || reservePercent > 50 || backupsKept < 1 || backupDays < 0) {
       throw new IllegalArgumentException(
-          "invalid settings: reserve %d %%, %d backups, %d days".formatted(reservePercent, backupsKept, backupDays));
+          "invalid settings: reserve %d %%, %d backups, %d days"
+              .formatted(reservePercent, backupsKept, backupDays));
     }
     if (!backupDirectory.isAbsolute() || !runtimeDirectory.isAbsolute()) {
       throw new IllegalArgumentException(
@@ -40,7 +41,12 @@ public record LvmDriverConfig(
   /// The defaults for a host that uses the helper: root writes only where no other user can plant a
   /// symlink.
   public static LvmDriverConfig forHelper() {
-    return new LvmDriverConfig(5, Path.of(CommandAllowlist.BACKUP_DIRECTORY), 50, 30, Path.of(CommandAllowlist.INSPECTION_DIRECTORY));
+    return new LvmDriverConfig(
+        5,
+        Path.of(CommandAllowlist.BACKUP_DIRECTORY),
+        50,
+        30,
+        Path.of(CommandAllowlist.INSPECTION_DIRECTORY));
   }
 
   /// The defaults, with backups stored in the given state directory.

@@ -1,66 +1,66 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.lvm.execution.MetadataBackupPruner;
 import io.lumeo.lvm.execution.HangDetector;
 import io.lumeo.lvm.execution.LvmBackupStatus;
 import io.lumeo.lvm.execution.LvmStepRunner;
-import io.lumeo.lvm.health.LvmHealthCheck;
+import io.lumeo.lvm.execution.MetadataBackupPruner;
 import io.lumeo.lvm.health.DeviceFaultDetector;
+import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.inventory.DeviceNameResolver;
+import io.lumeo.lvm.inventory.HostStateCache;
+import io.lumeo.lvm.inventory.LayeredMountFinder;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
-import io.lumeo.lvm.inventory.HostStateCache;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
-import io.lumeo.lvm.inventory.LayeredMountFinder;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.lvm.plan.EncryptionPlanner;
-import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.plan.InspectionClonePlanner;
-import io.lumeo.lvm.plan.LvmPlanBuilder;
+import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.plan.LvmNameValidator;
+import io.lumeo.lvm.plan.LvmPlanBuilder;
 import io.lumeo.lvm.plan.LvmPlanContext;
-import io.lumeo.lvm.plan.PlanInputs;
 import io.lumeo.lvm.plan.LvmPlanner;
 import io.lumeo.lvm.plan.LvmStep;
-import io.lumeo.lvm.report.VolumeGroupRow;
-import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.plan.PlanInputs;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.lvm.transfer.MetadataSnapshotManager;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.lvm.transfer.MappingDeviceTracker;
+import io.lumeo.lvm.transfer.MetadataSnapshotManager;
 import io.lumeo.lvm.transfer.SnapshotSpaceReader;
 import io.lumeo.lvm.transfer.ThinDeltaReader;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -140,7 +140,8 @@ public final class LvmSystem implements StorageSystem {
         new MappingDeviceTracker(
             host, stateDirectory.resolve("open-parts").resolve(name), locks, this::activate);
     this.backupPruner =
-        new MetadataBackupPruner(host, rules, stateDirectory.resolve("old-backups").resolve(name), clock);
+        new MetadataBackupPruner(
+            host, rules, stateDirectory.resolve("old-backups").resolve(name), clock);
     this.stateCache = new HostStateCache(clock);
     this.clock = clock;
     this.random = random;
@@ -178,7 +179,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     var checkup = readHealthCheck();
     return checkup.diagnose(advisors.apply(LvmInventoryMapper.of(name, checkup.state())));
   }
@@ -191,7 +193,11 @@ public final class LvmSystem implements StorageSystem {
     var faults = new DeviceFaultDetector(host).faults(state.report(), messages);
     var backups = LvmBackupStatus.read(host);
     return new LvmHealthCheck(
-        state, backups, faults, LvmWarning.parseAll(messages), reader.bootReferences().findAmbiguous(state));
+        state,
+        backups,
+        faults,
+        LvmWarning.parseAll(messages),
+        reader.bootReferences().findAmbiguous(state));
   }
 
   @Override
@@ -262,7 +268,8 @@ public final class LvmSystem implements StorageSystem {
 
   /// The metadata of an inactive pool have no device. Opening one of its volumes activates the pool
   /// until that is closed.
-  private <T> T withActivePool(String volume, MetadataQuery<T> query) throws StorageSystemException {
+  private <T> T withActivePool(String volume, MetadataQuery<T> query)
+      throws StorageSystemException {
     var context = context(volume, newId());
     if (inactivePool(context, volume).isEmpty()) {
       return query.run(context);
@@ -296,7 +303,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public VolumeRangeChannel open(String uuid, List<VolumeRange> parts, boolean writable) throws StorageSystemException {
+  public VolumeRangeChannel open(String uuid, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
     commands.checkNotStuck();
     mappingDevices.releaseLeftovers();
     var id = newId();
@@ -316,7 +324,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// Activates or deactivates a volume. A volume that is in use stays active.
-  private void activate(MappingDeviceTracker.InactiveVolume volume, boolean active) throws StorageSystemException {
+  private void activate(MappingDeviceTracker.InactiveVolume volume, boolean active)
+      throws StorageSystemException {
     try (var _ = locks.acquire(volume.group(), "volume group " + volume.group())) {
       execute(new Change.Activate(volume.uuid(), active), ProgressMonitor.none());
     } catch (StorageSystemException.Busy | NotFound inUseOrGone) {
@@ -350,7 +359,9 @@ public final class LvmSystem implements StorageSystem {
       var probed = wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted);
       var plan = draft(withLvmDeviceNames(change), newId(), probed).plan();
       return plan.isEmpty() ? plan(change) : plan;
-    } catch (StorageSystemException.NotFound | Refused | StorageSystemException.Busy possiblyStale) {
+    } catch (StorageSystemException.NotFound
+        | Refused
+        | StorageSystemException.Busy possiblyStale) {
       return plan(change);
     }
   }
@@ -380,7 +391,8 @@ public final class LvmSystem implements StorageSystem {
     return reader.read(LvmPlanner.volumesToProbe(change));
   }
 
-  private ExecutablePlan<LvmStep> draft(Change change, PlanId id, LvmHostState state) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> draft(Change change, PlanId id, LvmHostState state)
+      throws StorageSystemException {
     return planner.plan(state, planInputs(change, state), change, id);
   }
 
@@ -388,8 +400,10 @@ public final class LvmSystem implements StorageSystem {
   private PlanInputs planInputs(Change change, LvmHostState state) throws StorageSystemException {
     return switch (change) {
       case Change.AddDevices c -> new PlanInputs(probe(c.devices()), Set.of(), Map.of());
-      case Change.RestoreGroupMetadata c -> new PlanInputs(Map.of(), Set.of(), readBackup(c.backup()));
-      case Change.ExtendVolume c -> new PlanInputs(Map.of(), missingGrowTools(c.volume(), state), Map.of());
+      case Change.RestoreGroupMetadata c ->
+          new PlanInputs(Map.of(), Set.of(), readBackup(c.backup()));
+      case Change.ExtendVolume c ->
+          new PlanInputs(Map.of(), missingGrowTools(c.volume(), state), Map.of());
       case Change.GrowFileSystem c ->
           new PlanInputs(Map.of(), missingGrowTools(c.volume(), state), Map.of());
       case Change.CreateVolume c when c.keyFile() != null -> encryptionInputs(c.keyFile());
@@ -414,7 +428,8 @@ public final class LvmSystem implements StorageSystem {
         origin.isEmpty() ? List.of() : new LayeredMountFinder(host).findAbove(origin.get()));
   }
 
-  private static boolean hasCacheVolume(String uuid, LvmHostState state) throws StorageSystemException {
+  private static boolean hasCacheVolume(String uuid, LvmHostState state)
+      throws StorageSystemException {
     var volume = state.report().volume(uuid);
     return LvmPlanner.group(state, uuid)
         .flatMap(group -> volume.map(group::hasCacheVolume))
@@ -431,7 +446,7 @@ public final class LvmSystem implements StorageSystem {
       if (!host.run(HostCommand.of("test", "-s", keyFile)).succeeded()) {
         throw new NotFound(
             ("key file %s on %s is missing or empty; create one that only root can read:"
-                + " (umask 077; head -c 64 /dev/urandom >%s)")
+                    + " (umask 077; head -c 64 /dev/urandom >%s)")
                 .formatted(keyFile, host.host(), keyFile));
       }
     }
@@ -453,12 +468,14 @@ public final class LvmSystem implements StorageSystem {
 
   private Map<String, String> readBackup(String backup) throws StorageSystemException {
     LvmNameValidator.checkFile(backup);
-    var result = host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
+    var result =
+        host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
   /// Returns the programs that are needed to grow this file system but are not installed.
-  private Set<String> missingGrowTools(String volume, LvmHostState state) throws StorageSystemException {
+  private Set<String> missingGrowTools(String volume, LvmHostState state)
+      throws StorageSystemException {
     var missing = new HashSet<String>();
     for (var tool : state.content(volume).map(LvmSystem::toolsToGrow).orElse(List.of())) {
       if (!reader.hasTool(tool)) {
@@ -483,7 +500,8 @@ public final class LvmSystem implements StorageSystem {
   public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
-      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
@@ -511,7 +529,10 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private PlanOutcome runJournaled(
-      PlanJournalEntry<LvmStep> entry, LvmHostState state, ProgressMonitor progress, ExecutionAction action)
+      PlanJournalEntry<LvmStep> entry,
+      LvmHostState state,
+      ProgressMonitor progress,
+      ExecutionAction action)
       throws StorageSystemException {
     var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
     var begun = stateCache.beginChange();
@@ -524,7 +545,8 @@ public final class LvmSystem implements StorageSystem {
 
   /// Replans against the current state, so guards and preconditions are rechecked and only an
   /// identical plan runs.
-  private ExecutablePlan<LvmStep> replan(Plan plan, LvmHostState state) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> replan(Plan plan, LvmHostState state)
+      throws StorageSystemException {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new StalePlan(
@@ -595,7 +617,8 @@ public final class LvmSystem implements StorageSystem {
   ///
   /// A clone may still be mounted by a killed process. It is listed anyway: removal unmounts it
   /// first, and finds any obstacle then.
-  private List<ExecutablePlan<LvmStep>> orphanClonePlans(LvmHostState state) throws StorageSystemException {
+  private List<ExecutablePlan<LvmStep>> orphanClonePlans(LvmHostState state)
+      throws StorageSystemException {
     var drafts = new ArrayList<ExecutablePlan<LvmStep>>();
     for (var group : state.report().groups()) {
       for (var volume : group.volumes()) {
@@ -627,7 +650,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     commands.checkNotStuck();
@@ -644,7 +668,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     commands.checkNotStuck();
@@ -658,7 +683,8 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private PlanOutcome removeOrphanClone(String clone, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome removeOrphanClone(String clone, ProgressMonitor progress)
+      throws StorageSystemException {
     var state = reader.readOutline();
     for (var draft : orphanClonePlans(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
@@ -674,12 +700,15 @@ public final class LvmSystem implements StorageSystem {
     throw LvmPlanContext.volumeNotFound(clone);
   }
 
-  private PlanOutcome execute(Change change, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome execute(Change change, ProgressMonitor progress)
+      throws StorageSystemException {
     var state = reader.readOutline();
     return run(draft(change, newId(), state), state, progress);
   }
 
-  private PlanOutcome run(ExecutablePlan<LvmStep> draft, LvmHostState state, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome run(
+      ExecutablePlan<LvmStep> draft, LvmHostState state, ProgressMonitor progress)
+      throws StorageSystemException {
     return runJournaled(
         PlanJournalEntry.begin(draft, clock.instant()), state, progress, PlanExecutor::run);
   }
@@ -687,7 +716,8 @@ public final class LvmSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     commands.checkNotStuck();
     var id = newId();
     // The lock tells others that the clone is not a leftover.
@@ -719,7 +749,8 @@ public final class LvmSystem implements StorageSystem {
     }
     if (!snapshot.isClassicSnapshot()) {
       throw new StorageSystemException.Unsupported(
-          "%s is not a snapshot; create a snapshot and inspect that".formatted(snapshot.fullName()));
+          "%s is not a snapshot; create a snapshot and inspect that"
+              .formatted(snapshot.fullName()));
     }
     return inspectDevice(context, snapshot, request, progress);
   }
@@ -728,7 +759,8 @@ public final class LvmSystem implements StorageSystem {
     return planner.context(reader.readOutline(), PlanInputs.NONE, volume, id);
   }
 
-  private String createClone(LvmPlanContext seen, LogicalVolumeRow snapshot, ProgressMonitor progress)
+  private String createClone(
+      LvmPlanContext seen, LogicalVolumeRow snapshot, ProgressMonitor progress)
       throws StorageSystemException {
     try (var _ = locks.acquire(seen.groupUuid(), seen.groupName())) {
       var context = context(snapshot.uuid(), seen.id());
@@ -756,7 +788,10 @@ public final class LvmSystem implements StorageSystem {
 
   /// Inspects the writable clone of a thin snapshot, or a classic snapshot itself, read-only.
   private InspectionReport inspectDevice(
-      LvmPlanContext context, LogicalVolumeRow snapshot, InspectionRequest request, ProgressMonitor progress)
+      LvmPlanContext context,
+      LogicalVolumeRow snapshot,
+      InspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     boolean isClone = snapshot.isThin();
     var device =

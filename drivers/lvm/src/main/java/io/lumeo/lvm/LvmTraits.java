@@ -24,11 +24,12 @@ public final class LvmTraits {
               "activate", RemedyAction.ACTIVATE_VOLUME,
               "maintain", RemedyAction.MAINTAIN_LVM),
           "Stop all users of {name}, then activate it with a metadata check (see \"A pool"
-              + " needs a check\" in the handbook).",
+              + " needs a check\" in the troubleshooting guide).",
           null,
           RemedyAction.EXPLAIN_ADD_DEVICE
               .of()
-              .withInstruction("Attach a blank disk and add it to volume group {name} (see '{command}')."),
+              .withInstruction(
+                  "Attach a blank disk and add it to volume group {name} (see '{command}')."),
           "dmesg | grep -i -e device-mapper -e error");
 
   private LvmTraits() {}

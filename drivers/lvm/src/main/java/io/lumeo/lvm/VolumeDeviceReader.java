@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.report.DeviceMapperUuid;
 import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;

@@ -1,12 +1,13 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 
 /// Runs an action just before any command that contains a given argument.
-public record CommandInterceptor(CommandRunner commands, String word, Runnable event) implements CommandRunner {
+public record CommandInterceptor(CommandRunner commands, String word, Runnable event)
+    implements CommandRunner {
 
   @Override
   public String host() {

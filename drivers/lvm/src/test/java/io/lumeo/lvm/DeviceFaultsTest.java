@@ -3,16 +3,16 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.MaintenanceTask;
-import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,7 +44,8 @@ class DeviceFaultsTest {
     var answer =
         recorded
             .answer(command)
-            .orElseGet(() -> ScriptedCommandRunner.success(answers.getOrDefault(command.program(), "")));
+            .orElseGet(
+                () -> ScriptedCommandRunner.success(answers.getOrDefault(command.program(), "")));
     return command.arguments().contains("fullreport")
         ? new CommandResult(
             0,
@@ -110,7 +111,8 @@ class DeviceFaultsTest {
   @Test
   void aRemovedDeviceIsNotWiped() {
     warnings = "WARNING: outdated PV /dev/old seqno 2 has been removed in current VG main seqno 3.";
-    assertThatThrownBy(() -> plan("main", MaintenanceTask.METADATA)).hasMessageContaining("may wipe");
+    assertThatThrownBy(() -> plan("main", MaintenanceTask.METADATA))
+        .hasMessageContaining("may wipe");
   }
 
   @Test
@@ -151,7 +153,9 @@ class DeviceFaultsTest {
       return "";
     }
     var arguments = plan.steps().getLast().arguments();
-    assertThat(CommandAllowlist.allows(HostCommand.of(arguments))).as("the helper runs %s", arguments).isTrue();
+    assertThat(CommandAllowlist.allows(HostCommand.of(arguments)))
+        .as("the helper runs %s", arguments)
+        .isTrue();
     return arguments.get(1) + " " + String.join(" ", arguments.subList(4, arguments.size()));
   }
 }

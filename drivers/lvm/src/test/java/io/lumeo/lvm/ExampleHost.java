@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -145,7 +145,9 @@ public final class ExampleHost {
     assertThat(data.fileSystem())
         .returns("ext4", FileSystemInfo::type)
         .returns("/mnt/data", FileSystemInfo::mountPoint);
-    assertThat(data.supports(StorageCapability.EXTEND_ONLINE)).as("it has a classic snapshot").isFalse();
+    assertThat(data.supports(StorageCapability.EXTEND_ONLINE))
+        .as("it has a classic snapshot")
+        .isFalse();
     assertThat(data.supports(StorageCapability.TRASH)).isTrue();
 
     var grown = inventory.volume("main/grown").orElseThrow();

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
@@ -51,7 +51,12 @@ class InspectionTest {
 
   private LvmSystem system() {
     return new LvmSystem(
-        "host", inside, directory, LvmDriverConfig.defaults(), InstantSource.fixed(NOW), new Random(3));
+        "host",
+        inside,
+        directory,
+        LvmDriverConfig.defaults(),
+        InstantSource.fixed(NOW),
+        new Random(3));
   }
 
   private static InspectionRequest request(String snapshot, @Nullable Path copyTo) {
@@ -68,7 +73,8 @@ class InspectionTest {
   void inspectsAThinSnapshotThroughATemporaryClone() throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
-    var found = system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
+    var found =
+        system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
     assertThat(found.checks())
         .extracting(CheckOutcome::check, CheckOutcome::passed)
         .containsExactly(
@@ -97,7 +103,12 @@ class InspectionTest {
         .forEach(name -> checksums.put("leads/" + name, "ab12"));
     var request =
         new InspectionRequest(
-            thinSnapshot("ext4").uuid, false, List.of(), checksums, List.of("leads/device"), directory);
+            thinSnapshot("ext4").uuid,
+            false,
+            List.of(),
+            checksums,
+            List.of("leads/device"),
+            directory);
     assertThat(system().inspect(request, ProgressMonitor.none()).checks())
         .extracting(CheckOutcome::detail)
         .containsExactly(
@@ -148,7 +159,8 @@ class InspectionTest {
             tuple("find /missing", FAILED),
             tuple("copy /etc/there", FAILED),
             tuple("copy 2:/etc/other", PASSED));
-    assertThat(found.checksWith(FAILED).getLast().detail()).endsWith("2:/etc/there or 3:/etc/there");
+    assertThat(found.checksWith(FAILED).getLast().detail())
+        .endsWith("2:/etc/there or 3:/etc/there");
     nothingIsLeft();
   }
 
@@ -187,7 +199,8 @@ class InspectionTest {
     "FAILED, ext4, mount -t ext4, 32, mount: Structure needs cleaning"
   })
   void distinguishesDamageFromHostLimitations(
-      Verdict verdict, String type, String command, int exit, String output) throws StorageSystemException {
+      Verdict verdict, String type, String command, int exit, String output)
+      throws StorageSystemException {
     var request =
         new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
@@ -200,8 +213,8 @@ class InspectionTest {
     "FAILED, 0, Warning: skipping journal recovery",
     "FAILED, 4, Filesystem still has errors"
   })
-  void aMountFailureIsDamageUnlessTheCheckerPasses(
-      Verdict verdict, int exit, String output) throws StorageSystemException {
+  void aMountFailureIsDamageUnlessTheCheckerPasses(Verdict verdict, int exit, String output)
+      throws StorageSystemException {
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, true, List.of(), Map.of(), List.of(), null);
@@ -275,7 +288,8 @@ class InspectionTest {
     var found = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(found.checks().getFirst())
         .isEqualTo(
-            new CheckOutcome("check the file system", false, "e2fsck exited with status 4: bad block"));
+            new CheckOutcome(
+                "check the file system", false, "e2fsck exited with status 4: bad block"));
   }
 
   @Test
@@ -288,7 +302,9 @@ class InspectionTest {
     snapshot.content = "btrfs";
     var unknown = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(unknown.passed()).isFalse();
-    assertThat(unknown.checksWith(FAILED)).extracting(CheckOutcome::check).containsExactly("find a/../b");
+    assertThat(unknown.checksWith(FAILED))
+        .extracting(CheckOutcome::check)
+        .containsExactly("find a/../b");
     nothingIsLeft();
   }
 
@@ -362,7 +378,8 @@ class InspectionTest {
         .isInstanceOf(StorageSystemException.NotFound.class);
     var overflowed = host.classic("snap", "data", 3);
     overflowed.invalid = true;
-    assertThatThrownBy(() -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
+    assertThatThrownBy(
+            () -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Refused.class);
   }
 
@@ -426,7 +443,8 @@ class InspectionTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       var a = command.arguments();
       ran.add(String.join(" ", a));
       int mount = a.indexOf(MountSandbox.MOUNT_SCRIPT);

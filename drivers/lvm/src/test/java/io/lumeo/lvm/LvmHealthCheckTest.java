@@ -2,25 +2,25 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.lvm.health.DeviceFaultDetector;
 import io.lumeo.lvm.health.HealthCheckContext;
 import io.lumeo.lvm.health.LvmHealthCheck;
-import io.lumeo.lvm.health.DeviceFaultDetector;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.lvm.plan.CowStoreSizer;
-import io.lumeo.lvm.report.PhysicalVolumeRow;
-import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -55,7 +55,9 @@ class LvmHealthCheckTest {
     assertThat(LvmInventoryMapper.canBeChanged(main.group(), "")).isTrue();
     assertThat(main.volumes()).noneMatch(row -> row.attributes().isMove());
     var half = host.group(inventory.pool("half").orElseThrow());
-    assertThat(LvmInventoryMapper.canBeChanged(half.group(), "")).as("a device is missing").isFalse();
+    assertThat(LvmInventoryMapper.canBeChanged(half.group(), ""))
+        .as("a device is missing")
+        .isFalse();
 
     var pool = host.row(inventory.pool("pool").orElseThrow().uuid());
     var running = (DmTargetStatus.ThinPool) state.status().get(pool.uuid());
@@ -133,7 +135,8 @@ class LvmHealthCheckTest {
           ScriptedCommandRunner.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/var/lib/lvm/archive\"\n");
       case "lsblk" -> ScriptedCommandRunner.success("{}");
-      case "grep" -> ScriptedCommandRunner.success("/etc/lvm/backup/main\0\tseqno = 17\nodd line\n");
+      case "grep" ->
+          ScriptedCommandRunner.success("/etc/lvm/backup/main\0\tseqno = 17\nodd line\n");
       case "find" -> ScriptedCommandRunner.success("/var/lib/lvm/archive/a.vg\n/x/b.vg\n\n");
       default -> throw new AssertionError("not recorded: " + command);
     };

@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
-import io.lumeo.lvm.SimulatedHost.SimulatedCrash;
 import io.lumeo.lvm.SimulatedHost.InjectedFault;
+import io.lumeo.lvm.SimulatedHost.SimulatedCrash;
 import io.lumeo.lvm.plan.LvmStep;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
-import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.SeededTest;
@@ -107,12 +107,14 @@ class PlanFaultInjectionTest {
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "");
     host.thin("mail", "pool", 100).with("xfs", "/mail");
-    host.thin("home-snap", "pool", 100).tagged(VolumeTags.MANAGED, "lumeo.policy=p").origin = "home";
+    host.thin("home-snap", "pool", 100).tagged(VolumeTags.MANAGED, "lumeo.policy=p").origin =
+        "home";
     host.thin("mail-snap", "pool", 100).tagged(VolumeTags.MANAGED).origin = "mail";
     host.thin("old", "pool", 10).tagged(VolumeTags.MANAGED);
     host.thin("copy", "pool", 10).tagged(VolumeTags.MANAGED, VolumeTags.copy("monday"));
     host.thin("arriving", "pool", 10)
-        .tagged(VolumeTags.MANAGED, VolumeTags.copy("tuesday"), VolumeTags.incompleteCopy("monday"));
+        .tagged(
+            VolumeTags.MANAGED, VolumeTags.copy("tuesday"), VolumeTags.incompleteCopy("monday"));
     host.thin(GONE, "pool", 10)
         .tagged(VolumeTags.MANAGED, VolumeTags.trash("gone-before"), VolumeTags.trashUntil(NOW));
     return host;
@@ -210,7 +212,8 @@ class PlanFaultInjectionTest {
     for (int i = 0; i < entry.states().size(); i++) {
       var step = entry.draft().steps().get(i);
       boolean running =
-          entry.states().get(i) == PlanJournalEntry.StepState.BEGUN && ends(step.arguments(), arguments);
+          entry.states().get(i) == PlanJournalEntry.StepState.BEGUN
+              && ends(step.arguments(), arguments);
       if (running || ends(step.undo(), arguments)) {
         return true;
       }
@@ -256,7 +259,8 @@ class PlanFaultInjectionTest {
       throws StorageSystemException {
     if (back) {
       try {
-        assertThat(system.undo(unfinished, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
+        assertThat(system.undo(unfinished, ProgressMonitor.none()).result())
+            .isEqualTo(Result.UNDONE);
         return;
       } catch (StorageSystemException.Refused irreversible) {
         assertThat(irreversible).hasMessageContaining("finish the plan");
@@ -266,7 +270,9 @@ class PlanFaultInjectionTest {
   }
 
   private void noLockIsLeft() throws StorageSystemException {
-    new PoolLockManager(directory.resolve("locks/host")).acquire(SimulatedHost.GROUP_UUID, "vg").close();
+    new PoolLockManager(directory.resolve("locks/host"))
+        .acquire(SimulatedHost.GROUP_UUID, "vg")
+        .close();
   }
 
   private void everythingIsWhole(SimulatedHost host, Change change) {

@@ -2,10 +2,10 @@ package io.lumeo.lvm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.helper.CommandAllowlist;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -246,7 +246,9 @@ public final class SimulatedHost implements CommandRunner {
   }
 
   public LogicalVolume add(String name, String kind, long extents) {
-    var lv = new LogicalVolume("Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
+    var lv =
+        new LogicalVolume(
+            "Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
     volumes.put(lv.uuid, lv);
     return lv;
   }
@@ -365,13 +367,15 @@ public final class SimulatedHost implements CommandRunner {
         execute(command);
         throw new HostCommandException.TimedOut(command + " did not end in time");
       }
-      case HANGS_IN_THE_KERNEL -> throw new HostCommandException.Stuck(command + " hangs in the kernel");
+      case HANGS_IN_THE_KERNEL ->
+          throw new HostCommandException.Stuck(command + " hangs in the kernel");
       case UNREACHABLE -> throw new HostCommandException.Unreachable("the host does not answer");
       case UNREACHABLE_HAVING_DONE_IT -> {
         execute(command);
         throw new HostCommandException.Unreachable("the host does not answer");
       }
-      case NOT_STARTED -> throw new HostCommandException.NotStarted(command + " could not be started");
+      case NOT_STARTED ->
+          throw new HostCommandException.NotStarted(command + " could not be started");
       case GARBAGE -> ok("\u0000\u001b[31m{\"report\": [garbage");
       case KILLS_US -> throw new SimulatedCrash();
       case KILLS_US_HAVING_DONE_IT -> {
@@ -387,7 +391,8 @@ public final class SimulatedHost implements CommandRunner {
     var argv =
         command.arguments().stream()
             .map(word ->
-                word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", CommandAllowlist.BACKUP_DIRECTORY)
+                word.replaceFirst(
+                        "^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", CommandAllowlist.BACKUP_DIRECTORY)
                     .replace("/run/lumeo/inspect", CommandAllowlist.INSPECTION_DIRECTORY))
             .toList();
     var helped =

@@ -52,7 +52,10 @@ class SnapshotNamingRulesTest {
       var group = "g".repeat(length);
       var names = LvmNameRules.snapshotNames(group);
       var made =
-          List.of(names.sanitize("a-" + RUN), names.sanitize("b" + RUN), names.sanitize("-".repeat(99) + RUN));
+          List.of(
+              names.sanitize("a-" + RUN),
+              names.sanitize("b" + RUN),
+              names.sanitize("-".repeat(99) + RUN));
       assertThat(made).doesNotHaveDuplicates().allMatch(name -> name.endsWith("20260329T010000Z"));
       assertThat(
               made.stream()

@@ -3,10 +3,10 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
@@ -68,7 +68,8 @@ class SnapshotSpaceTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       var line = String.join(" ", command.arguments());
       if (!line.startsWith("dmsetup message") && !line.startsWith("thin_")) {
         return host.run(command);

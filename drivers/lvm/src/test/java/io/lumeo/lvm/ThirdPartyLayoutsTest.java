@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.RaidLayout;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -41,7 +41,8 @@ class ThirdPartyLayoutsTest {
   @BeforeEach
   void open() {
     var clock = InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z"));
-    system = new LvmSystem("host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
+    system =
+        new LvmSystem("host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
   }
 
   @ParameterizedTest
@@ -135,7 +136,8 @@ class ThirdPartyLayoutsTest {
     "partial, partial, '', FAILED",
     "failed, '', '', FAILED"
   })
-  void aCachedVolumeHasTheHealthOfItsParts(String whole, String cache, String raid, HealthStatus.State state)
+  void aCachedVolumeHasTheHealthOfItsParts(
+      String whole, String cache, String raid, HealthStatus.State state)
       throws StorageSystemException {
     cached(host.add("data", "raid1", 10), "cache", "cache,pool").health = whole;
     host.named("fast").health = cache;
@@ -195,7 +197,8 @@ class ThirdPartyLayoutsTest {
   }
 
   /// Hides a volume behind another of its name, as LVM does.
-  private SimulatedHost.LogicalVolume cached(SimulatedHost.LogicalVolume origin, String type, String cacheLayout) {
+  private SimulatedHost.LogicalVolume cached(
+      SimulatedHost.LogicalVolume origin, String type, String cacheLayout) {
     var front = host.add(origin.name, type, origin.extents);
     origin.called(origin.name + "_corig").hidden = true;
     host.add("fast", cacheLayout, 2).hidden = true;

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A plan step that is one commit of the pool engine, executed by [PoolHandle#run]. Existing volumes
-/// are identified by UUID; names are those at planning time. `plan` is the plan ID with which new
-/// volumes are tagged.
+/// A plan step that is one commit of the pool engine, executed by [PoolHandle#run]. Existing
+/// volumes are identified by UUID; names are those at planning time. `plan` is the plan ID with
+/// which new volumes are tagged.
 ///
 /// Journals store these records, so their components are a file format.
 public sealed interface PoolAction {

@@ -10,11 +10,11 @@ import io.lumeo.pools.PoolAction.Freeze;
 import io.lumeo.pools.PoolAction.Message;
 import io.lumeo.pools.PoolAction.Quota;
 import io.lumeo.pools.PoolAction.Relabel;
-import io.lumeo.pools.PoolAction.UndoCreate;
 import io.lumeo.pools.PoolAction.Resize;
 import io.lumeo.pools.PoolAction.RollBack;
 import io.lumeo.pools.PoolAction.Snapshots;
 import io.lumeo.pools.PoolAction.Trim;
+import io.lumeo.pools.PoolAction.UndoCreate;
 import io.lumeo.thin.volume.ThinVolume;
 import java.util.Objects;
 import java.util.Optional;
@@ -62,11 +62,14 @@ final class PoolActionChecker {
                       .or(() -> missingOrRenamed(now, one.originUuid(), one.origin()))
                       .stream())
               .findFirst();
-      case Delete a -> missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
-      case Relabel a -> missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
+      case Delete a ->
+          missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
+      case Relabel a ->
+          missingOrRenamed(now, a.uuid(), a.name()).or(() -> tagsChanged(now, a.uuid(), a.tags()));
       case Freeze a -> missingOrRenamed(now, a.uuid(), a.name());
       case RollBack a ->
-          missingOrRenamed(now, a.uuid(), a.name()).or(() -> missingOrRenamed(now, a.snapshotUuid(), a.snapshot()));
+          missingOrRenamed(now, a.uuid(), a.name())
+              .or(() -> missingOrRenamed(now, a.snapshotUuid(), a.snapshot()));
       case CreateVolume _,
           Clone _,
           UndoCreate _,

@@ -21,8 +21,7 @@ final class PoolChangeValidator {
 
   static void requirePool(PoolState state, String uuid) throws NotFound {
     if (!state.pool().uuid().equals(uuid)) {
-      throw new NotFound(
-          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
+      throw new NotFound("pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
   }
 
@@ -31,8 +30,7 @@ final class PoolChangeValidator {
         .volume(uuid)
         .orElseThrow(() ->
             new NotFound(
-                "volume %s does not exist in the pool"
-                    .formatted(HumanFormat.sanitize(uuid))));
+                "volume %s does not exist in the pool".formatted(HumanFormat.sanitize(uuid))));
   }
 
   static void requireWritable(PoolSummary pool) throws Refused {
@@ -79,8 +77,7 @@ final class PoolChangeValidator {
   /// The quota as the pool keeps it: null for none.
   static @Nullable Long normalizeQuota(@Nullable Long bytes) throws InvalidArgument {
     if (bytes != null && bytes < 0) {
-      throw new InvalidArgument(
-          "invalid quota of %d bytes: must not be negative".formatted(bytes));
+      throw new InvalidArgument("invalid quota of %d bytes: must not be negative".formatted(bytes));
     }
     return bytes == null || bytes == 0 ? null : bytes;
   }
@@ -95,11 +92,14 @@ final class PoolChangeValidator {
   }
 
   /// A snapshot of the volume or of a relative. Any other would replace the content, not revert it.
-  static void requireSnapshotOf(PoolState state, ThinVolume snapshot, ThinVolume volume) throws Refused {
-    if (!snapshot.isSnapshot() || !VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot))) {
+  static void requireSnapshotOf(PoolState state, ThinVolume snapshot, ThinVolume volume)
+      throws Refused {
+    if (!snapshot.isSnapshot()
+        || !VolumeLineage.of(state, volume).mayShareAncestor(VolumeLineage.of(state, snapshot))) {
       throw new Refused(
           "'%s' is not a snapshot of '%s'; clone it instead"
-              .formatted(SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
+              .formatted(
+                  SnapshotAliasMapper.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
     }
   }
 

@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD server.
+/// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD
+/// server.
 ///
 /// Its mutators are neither planned nor audited, so only plan steps may call them. They identify
 /// volumes by thin ID, since names can be reused at any time. Not final, so that tests can inject
@@ -78,7 +79,10 @@ public class PoolHandle implements Closeable {
   public static ExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
     var index = new PoolState.VolumeIndex(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
-            new PoolHandle(volumes, ExportController.NONE).summary(), index, List.of(), Instant.EPOCH)
+            new PoolHandle(volumes, ExportController.NONE).summary(),
+            index,
+            List.of(),
+            Instant.EPOCH)
         .exportNames();
   }
 
@@ -217,10 +221,11 @@ public class PoolHandle implements Closeable {
   /// Resizes a volume.
   ///
   /// @throws StorageException.Busy if it would shrink while it has clients, or if its size has
-  ///     changed since `volume` was read, so that an extension never shrinks it
+  ///   changed since `volume` was read, so that an extension never shrinks it
   public void resize(ThinVolume volume, long sizeBytes) throws IOException {
     if (sizeBytes < volume.sizeBytes()) {
-      exportController.runExclusively(volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
+      exportController.runExclusively(
+          volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
     } else {
       volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes);
     }
@@ -241,7 +246,8 @@ public class PoolHandle implements Closeable {
   ///
   /// @throws StorageException.Busy if the volume has clients
   /// @throws InterruptedIOException if canceled before it starts
-  public void rollBack(ThinVolume volume, ThinVolume snapshot, PoolProgressMonitor progress) throws IOException {
+  public void rollBack(ThinVolume volume, ThinVolume snapshot, PoolProgressMonitor progress)
+      throws IOException {
     if (!progress.update(0, 1)) {
       throw new InterruptedIOException("the rollback was stopped before any change was made");
     }

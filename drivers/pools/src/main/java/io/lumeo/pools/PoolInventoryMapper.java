@@ -2,19 +2,19 @@ package io.lumeo.pools;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.ExportNameResolver;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -48,9 +48,14 @@ final class PoolInventoryMapper {
   private static final Pattern EXPORT_NAME = Pattern.compile("(://[^/]*/)[^?]*");
 
   private static final Set<StorageCapability> VOLUME_CAPABILITIES =
-      commonAnd(StorageCapability.EXTEND_ONLINE, StorageCapability.SHRINK, StorageCapability.QUOTA, StorageCapability.TRIM);
+      commonAnd(
+          StorageCapability.EXTEND_ONLINE,
+          StorageCapability.SHRINK,
+          StorageCapability.QUOTA,
+          StorageCapability.TRIM);
   private static final Set<StorageCapability> SNAPSHOT_CAPABILITIES = commonAnd();
-  private static final Set<StorageCapability> ROLLBACK_SNAPSHOT_CAPABILITIES = commonAnd(StorageCapability.ROLL_BACK);
+  private static final Set<StorageCapability> ROLLBACK_SNAPSHOT_CAPABILITIES =
+      commonAnd(StorageCapability.ROLL_BACK);
 
   private final PoolState state;
 
@@ -233,7 +238,9 @@ final class PoolInventoryMapper {
   }
 
   private static Set<StorageCapability> commonAnd(StorageCapability... more) {
-    var supported = EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH);
+    var supported =
+        EnumSet.of(
+            StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH);
     Collections.addAll(supported, more);
     return Collections.unmodifiableSet(supported);
   }

@@ -83,8 +83,7 @@ public final class PoolOptionsUpdater {
   ///
   /// @param dataBytes the data size, including any requested extension
   /// @throws StorageException.InvalidArgument with the limit
-  public static void validate(SetPoolOptions change, long dataBytes)
-      throws StorageException {
+  public static void validate(SetPoolOptions change, long dataBytes) throws StorageException {
     if (change.lowWaterBytes() != null && change.lowWaterBytes() > dataBytes) {
       throw new StorageException.InvalidArgument(
           "a low-water mark of %s exceeds the pool size of %s"
@@ -95,8 +94,10 @@ public final class PoolOptionsUpdater {
         && !Objects.equals(change.autoExtendStepBytes(), 0L)) {
       throw new StorageException.InvalidArgument(
           ("the data size of %s already exceeds the auto-extend maximum of %s; use a larger"
-              + " maximum")
-              .formatted(HumanFormat.bytes(dataBytes), HumanFormat.bytes(change.autoExtendMaximumBytes())));
+                  + " maximum")
+              .formatted(
+                  HumanFormat.bytes(dataBytes),
+                  HumanFormat.bytes(change.autoExtendMaximumBytes())));
     }
   }
 

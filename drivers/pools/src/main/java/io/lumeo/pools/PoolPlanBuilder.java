@@ -2,8 +2,8 @@ package io.lumeo.pools;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeUpdate;

@@ -17,15 +17,15 @@ import io.lumeo.storage.plan.Change.CreateVolume;
 import io.lumeo.storage.plan.Change.ExtendPoolData;
 import io.lumeo.storage.plan.Change.ExtendPoolMetadata;
 import io.lumeo.storage.plan.Change.ExtendVolume;
+import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.Rename;
 import io.lumeo.storage.plan.Change.RollBack;
+import io.lumeo.storage.plan.Change.SetAutoExtend;
 import io.lumeo.storage.plan.Change.SetDiscards;
 import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
-import io.lumeo.storage.plan.Change.SetAutoExtend;
 import io.lumeo.storage.plan.Change.SetTags;
 import io.lumeo.storage.plan.Change.Trim;
-import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.thin.PoolMode;
@@ -89,7 +89,8 @@ final class PoolPlanner {
       case Change.SendPoolMessage c -> sendMessage(c);
       case Change.BeginCopy c -> new PoolReplicationPlanner(state, builder).begin(c);
       case Change.SealCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), false);
-      case Change.CompleteCopy c -> new PoolReplicationPlanner(state, builder).seal(c.volume(), true);
+      case Change.CompleteCopy c ->
+          new PoolReplicationPlanner(state, builder).seal(c.volume(), true);
       case Change.CreateThinPool _ ->
           throw new Unsupported(
               "a Lumeo pool cannot contain other pools",
@@ -109,8 +110,7 @@ final class PoolPlanner {
           throw new Unsupported(
               "a Lumeo pool has exactly one data device and one metadata device; extend"
                   + " those instead");
-      case Change.Maintain _ ->
-          throw new Unsupported("a Lumeo pool does not need LVM maintenance");
+      case Change.Maintain _ -> throw new Unsupported("a Lumeo pool does not need LVM maintenance");
       case Change.RestoreGroupMetadata _ ->
           throw new Unsupported(
               "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead");
@@ -178,12 +178,18 @@ final class PoolPlanner {
     var name = change.name();
     return builder
         .require("no volume is named '%s'", name)
-        .create(name, size, tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()), change.externalOrigin())
+        .create(
+            name,
+            size,
+            tags,
+            PoolChangeValidator.normalizeQuota(change.quotaBytes()),
+            change.externalOrigin())
         .expect("an empty volume '%s' of %s", name, HumanFormat.bytes(size))
         .expect("no data space is used until it is written");
   }
 
-  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageSystemException {
+  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes)
+      throws StorageSystemException {
     var snapshots = new ArrayList<PoolAction.Snapshot>();
 
     for (var change : changes) {
@@ -220,7 +226,8 @@ final class PoolPlanner {
   private PoolPlanBuilder addSnapshotStep(List<PoolAction.Snapshot> snapshots) {
     var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
     if (snapshots.size() > 1) {
-      return builder.step("take %d snapshots at one point in time".formatted(snapshots.size()), action);
+      return builder.step(
+          "take %d snapshots at one point in time".formatted(snapshots.size()), action);
     }
     var only = snapshots.getFirst();
     return builder.step(
@@ -246,7 +253,8 @@ final class PoolPlanner {
     return builder
         .requireVolume(source)
         .require("no volume is named '%s'", change.name())
-        .cloneOf(source, change.name(), tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()))
+        .cloneOf(
+            source, change.name(), tags, PoolChangeValidator.normalizeQuota(change.quotaBytes()))
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is used until either volume is written to");
   }
@@ -315,7 +323,8 @@ final class PoolPlanner {
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageSystemException {
     PoolChangeValidator.requirePool(state, change.pool());
-    PoolChangeValidator.requireGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
+    PoolChangeValidator.requireGrowth(
+        "the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
       return builder.note("the pool's data already has that size");
     }
@@ -337,7 +346,9 @@ final class PoolPlanner {
     if (change.sizeBytes() > ThinVolumeManager.maxMetadataBytes()) {
       throw new Refused(
           "cannot extend the pool's metadata to %s: the format limit is %s"
-              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
+              .formatted(
+                  HumanFormat.bytes(change.sizeBytes()),
+                  HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
       return builder.note("the pool's metadata already has that size");
@@ -369,7 +380,9 @@ final class PoolPlanner {
     var snapshot = PoolChangeValidator.requireVolume(state, change.snapshot());
     PoolChangeValidator.requireSnapshotOf(state, snapshot, volume);
     PoolChangeValidator.requireNotInUse(state, volume);
-    builder.requireVolume(volume).require("'%s' has UUID %s", snapshot.name(), state.uuid(snapshot));
+    builder
+        .requireVolume(volume)
+        .require("'%s' has UUID %s", snapshot.name(), state.uuid(snapshot));
     var safety = change.safetySnapshot();
     PoolChangeValidator.requireSnapshotTicks(pool, safety == null ? 1 : 2);
     if (safety != null) {
@@ -472,7 +485,8 @@ final class PoolPlanner {
         .expect("the pool has executed '%s'", text);
   }
 
-  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
+  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change)
+      throws StorageSystemException {
     PoolChangeValidator.requirePool(state, change.pool());
     var wanted = configureAction(null, change.enabled());
     if (PoolActionChecker.isDone(wanted, state)) {
@@ -480,7 +494,9 @@ final class PoolPlanner {
     }
     return builder
         .step(
-            "set the pool's out-of-space behavior", wanted, configureAction(null, !change.enabled()))
+            "set the pool's out-of-space behavior",
+            wanted,
+            configureAction(null, !change.enabled()))
         .expect(
             "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
   }
@@ -519,18 +535,18 @@ final class PoolPlanner {
       throws Refused {
     var maximum = rule.maximumBytes();
     if (maximum == null) {
-      throw new Refused(
-          "auto-extend of a Lumeo pool requires a maximum size");
+      throw new Refused("auto-extend of a Lumeo pool requires a maximum size");
     }
     if (maximum <= pool.status().dataTotalBytes()) {
       throw new Refused(
           "the pool size of %s already reaches the maximum of %s; use a larger maximum"
-              .formatted(HumanFormat.bytes(pool.status().dataTotalBytes()), HumanFormat.bytes(maximum)));
+              .formatted(
+                  HumanFormat.bytes(pool.status().dataTotalBytes()), HumanFormat.bytes(maximum)));
     }
     if (rule.thresholdPercent() < 1 || rule.thresholdPercent() > 99 || rule.stepPercent() < 1) {
       throw new Refused(
           ("invalid threshold %d %% or step %d %%: the threshold must be 1 to 99 and the"
-              + " step at least 1")
+                  + " step at least 1")
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
     long block = pool.status().dataBlockBytes();

@@ -31,9 +31,7 @@ record PoolReplicationPlanner(PoolState state, PoolPlanBuilder builder) {
     return builder
         .requireVolume(base)
         .cloneOf(base, copy.storedName(), copy.tags(), null)
-        .expect(
-            "a volume '%s', based on '%s', to receive the copy",
-            change.name(), base.name());
+        .expect("a volume '%s', based on '%s', to receive the copy", change.name(), base.name());
   }
 
   /// A copy is written only where its snapshot has data. The rest of a new block would hold stale

@@ -2,8 +2,8 @@ package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.naming.ExportNameResolver;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.volume.ThinVolume;
@@ -43,7 +43,10 @@ record PoolState(
     private final Map<String, ThinVolume> byName = new HashMap<>();
 
     /// @param details by name; a volume that was deleted a moment ago has none
-    VolumeIndex(List<ThinVolume> volumes, Function<ThinVolume, String> uuid, Map<String, ThinDeviceDetails> details) {
+    VolumeIndex(
+        List<ThinVolume> volumes,
+        Function<ThinVolume, String> uuid,
+        Map<String, ThinDeviceDetails> details) {
       this.volumes = volumes;
       this.details = details;
       for (var volume : volumes) {
@@ -96,7 +99,8 @@ record PoolState(
         // The name is unused.
       }
     }
-    return new PoolState(pool, new VolumeIndex(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
+    return new PoolState(
+        pool, new VolumeIndex(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
   }
 
   /// Refreshes this state for planning. Volumes are listed again only if the sequence has changed,
@@ -181,7 +185,8 @@ record PoolState(
     if (volume.origin() == null) {
       return tagged.orElse(null);
     }
-    if (VolumeTags.copySourceIn(volume.tags()).isPresent() || tagged.flatMap(this::volume).isPresent()) {
+    if (VolumeTags.copySourceIn(volume.tags()).isPresent()
+        || tagged.flatMap(this::volume).isPresent()) {
       return tagged.orElse(null);
     }
     return parent(volume).map(this::uuid).or(() -> tagged).orElse(null);

@@ -9,12 +9,12 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.naming.VolumeTags;
-import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.ExecutablePlan;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.StepFailedException;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanStepRunner;
+import io.lumeo.storage.plan.SizeDiff;
+import io.lumeo.storage.plan.StepFailedException;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -46,7 +46,8 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
 
   /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the
   /// engine's result is trusted.
-  PlanOutcome runSingle(ExecutablePlan<PoolPlanStep> prepared, ProgressMonitor progress) throws StorageSystemException {
+  PlanOutcome runSingle(ExecutablePlan<PoolPlanStep> prepared, ProgressMonitor progress)
+      throws StorageSystemException {
     var step = prepared.steps().getFirst();
     progress.report(step.title(), 0, 1);
     if (progress.isCancelled()) {
@@ -75,7 +76,8 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   }
 
   /// Rereads the pool and only the volumes affected by the action.
-  private void refreshVolumes(List<ThinVolume> touched, PoolAction action) throws StorageSystemException {
+  private void refreshVolumes(List<ThinVolume> touched, PoolAction action)
+      throws StorageSystemException {
     var names = new ArrayList<>(action.newNames());
     if (action instanceof PoolAction.Relabel relabel) {
       names.add(relabel.newName());
@@ -120,14 +122,15 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   }
 
   @Override
-  public void run(PoolPlanStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+  public void run(PoolPlanStep step, ProgressMonitor progress)
+      throws StepFailedException, StorageSystemException {
     perform(step, progress, "the plan is unfinished");
     refresh();
     if (!isRerunOnResume(step) && !isDone(step)) {
       throw new StepFailedException(
           new CommandFailed(
               ("the pool reported success, but the request to %s had no visible effect;"
-                  + " check the pool")
+                      + " check the pool")
                   .formatted(step.title())));
     }
   }
@@ -145,7 +148,8 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
     }
   }
 
-  private static io.lumeo.thin.PoolProgressMonitor engineProgress(PoolPlanStep step, ProgressMonitor progress) {
+  private static io.lumeo.thin.PoolProgressMonitor engineProgress(
+      PoolPlanStep step, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(step.title(), done, total);
       return !progress.isCancelled();
@@ -173,7 +177,8 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
   public void rollBack(PoolPlanStep step) throws StorageSystemException {
     var undo = step.undo();
     if (undo == null) {
-      throw new AssertionError("step '%s' of plan %s cannot be undone".formatted(step.title(), plan));
+      throw new AssertionError(
+          "step '%s' of plan %s cannot be undone".formatted(step.title(), plan));
     }
     try {
       pool.run(undo, now, io.lumeo.thin.PoolProgressMonitor.NONE);
@@ -202,7 +207,9 @@ final class PoolStepRunner implements PlanStepRunner<PoolPlanStep> {
     if (freed != 0) {
       effects.add(
           "the pool has %s %s than before"
-              .formatted(HumanFormat.bytes(Math.abs(freed)), freed < 0 ? "less free space" : "more free space"));
+              .formatted(
+                  HumanFormat.bytes(Math.abs(freed)),
+                  freed < 0 ? "less free space" : "more free space"));
     }
     effects.addAll(messages);
     return effects;

@@ -9,28 +9,28 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.ExecutablePlan;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanExecutor;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.Closeable;
@@ -98,7 +98,8 @@ public final class PoolStorageSystem implements StorageSystem {
       throw new IllegalArgumentException("invalid system name '%s'".formatted(name));
     }
     this.name = name;
-    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolPlanStep.class);
+    this.journal =
+        new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolPlanStep.class);
     this.options = access.options();
     this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
     this.clock = clock;
@@ -136,7 +137,8 @@ public final class PoolStorageSystem implements StorageSystem {
       }
       var state = readState(pool);
       var volume = PoolChangeValidator.requireVolume(state, uuid);
-      return JsonRecordMapper.fields(new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
+      return JsonRecordMapper.fields(
+          new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
     });
   }
 
@@ -154,7 +156,9 @@ public final class PoolStorageSystem implements StorageSystem {
       var state = readState(service);
       PoolChangeValidator.requirePool(state, pool);
       var snapshots = state.volumes().stream().filter(ThinVolume::isSnapshot).toList();
-      return computeExclusiveBytes(service, state, snapshots, ProgressMonitor.none()).entrySet().stream()
+      return computeExclusiveBytes(service, state, snapshots, ProgressMonitor.none())
+          .entrySet()
+          .stream()
           .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
           .toList();
     });
@@ -189,7 +193,8 @@ public final class PoolStorageSystem implements StorageSystem {
             "the space calculation was stopped before '%s'".formatted(volume.name()));
       }
       try {
-        bytes.put(state.uuid(volume), pool.volumes().usage(volume.id(), engineProgress).exclusiveBytes());
+        bytes.put(
+            state.uuid(volume), pool.volumes().usage(volume.id(), engineProgress).exclusiveBytes());
       } catch (StorageException.NotFound _) {
         // It was deleted since it was listed, and is left out.
       } catch (IOException e) {
@@ -341,7 +346,8 @@ public final class PoolStorageSystem implements StorageSystem {
     return plan(withPool(pool -> stateFor(change, pool)), change);
   }
 
-  private ExecutablePlan<PoolPlanStep> prepare(PoolState state, Change change, PlanId id) throws StorageSystemException {
+  private ExecutablePlan<PoolPlanStep> prepare(PoolState state, Change change, PlanId id)
+      throws StorageSystemException {
     return new PoolPlanner(state, id, options)
         .plan(change)
         .build(name, change, state.pool().uuid(), state.pool().sequence());
@@ -373,7 +379,8 @@ public final class PoolStorageSystem implements StorageSystem {
   public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
     plan.checkBelongsTo(name);
     if (plan.isEmpty()) {
-      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     PoolTask<PlanOutcome> work =
         pool -> {
@@ -383,13 +390,18 @@ public final class PoolStorageSystem implements StorageSystem {
     return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : withPool(work);
   }
 
-  private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work) throws StorageSystemException {
+  private PlanOutcome locked(String uuid, PoolTask<PlanOutcome> work)
+      throws StorageSystemException {
     try (var _ = locks.acquire(uuid, "the pool of " + name)) {
       return withPool(work);
     }
   }
 
-  private PlanOutcome run(PoolHandle pool, PoolState state, ExecutablePlan<PoolPlanStep> prepared, ProgressMonitor progress)
+  private PlanOutcome run(
+      PoolHandle pool,
+      PoolState state,
+      ExecutablePlan<PoolPlanStep> prepared,
+      ProgressMonitor progress)
       throws StorageSystemException {
     return prepared.steps().size() == 1
         ? new PoolStepRunner(pool, clock, new PlanId(prepared.plan().id()), state)
@@ -398,14 +410,18 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   private PlanExecutor<PoolPlanStep> execution(
-      PoolHandle pool, ProgressMonitor progress, PlanJournalEntry<PoolPlanStep> entry, PoolState state) {
+      PoolHandle pool,
+      ProgressMonitor progress,
+      PlanJournalEntry<PoolPlanStep> entry,
+      PoolState state) {
     var steps = new PoolStepRunner(pool, clock, new PlanId(entry.id()), state);
     return new PlanExecutor<>(steps, journal, progress, entry);
   }
 
   /// Rebuilds the plan from the current state and checks that it is unchanged. A single-step plan
   /// tolerates changes to other volumes, so concurrent clients do not conflict.
-  private ExecutablePlan<PoolPlanStep> replan(Plan plan, PoolState state) throws StorageSystemException {
+  private ExecutablePlan<PoolPlanStep> replan(Plan plan, PoolState state)
+      throws StorageSystemException {
     PoolChangeValidator.requirePool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
       throw new StalePlan(
@@ -434,12 +450,14 @@ public final class PoolStorageSystem implements StorageSystem {
   public List<UnfinishedPlan> unfinishedPlans(Inventory seen) throws StorageSystemException {
     boolean isClean =
         journal.unfinished().isEmpty()
-            && seen.volumes().stream().noneMatch(volume -> volume.tags().contains(VolumeTags.VERIFY));
+            && seen.volumes().stream()
+                .noneMatch(volume -> volume.tags().contains(VolumeTags.VERIFY));
     return isClean ? List.of() : unfinishedPlans();
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
     return CloneBasedInspector.isLeftover(unfinished)
@@ -448,7 +466,8 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return recover(unfinished, progress, PlanExecutor::undo);
   }
 
@@ -457,7 +476,8 @@ public final class PoolStorageSystem implements StorageSystem {
     PlanOutcome apply(PlanExecutor<PoolPlanStep> pending) throws StorageSystemException;
   }
 
-  private PlanOutcome recover(UnfinishedPlan unfinished, ProgressMonitor progress, RecoveryAction recovery)
+  private PlanOutcome recover(
+      UnfinishedPlan unfinished, ProgressMonitor progress, RecoveryAction recovery)
       throws StorageSystemException {
     var plan = unfinished.plan();
     plan.checkBelongsTo(name);
@@ -477,7 +497,8 @@ public final class PoolStorageSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 
@@ -514,7 +535,8 @@ public final class PoolStorageSystem implements StorageSystem {
                 viewer(pool.volumes()::open).inspectClone(inspection, clone, request, progress)));
   }
 
-  private CloneBasedInspector inspections(StorageSystem pool, CloneBasedInspector.CloneViewer viewer) {
+  private CloneBasedInspector inspections(
+      StorageSystem pool, CloneBasedInspector.CloneViewer viewer) {
     return new CloneBasedInspector(
         pool, viewer, host::removeLeftover, locks, () -> PlanId.generate(clock.instant(), random));
   }

@@ -31,6 +31,8 @@ record VolumeLineage(Set<Ancestor> ancestors, boolean hasExternalRoot) {
 
   /// Whether the two may have an ancestor in common.
   boolean mayShareAncestor(VolumeLineage other) {
-    return hasExternalRoot || other.hasExternalRoot || !Collections.disjoint(ancestors, other.ancestors);
+    return hasExternalRoot
+        || other.hasExternalRoot
+        || !Collections.disjoint(ancestors, other.ancestors);
   }
 }

@@ -5,8 +5,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -79,7 +79,8 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     volumes =
         ThinVolumeManager.create(
-            PoolFiles.in(directory), new ThinVolumeManager.FormatOptions(BLOCK, 16 * MIB, 2 * MIB, options));
+            PoolFiles.in(directory),
+            new ThinVolumeManager.FormatOptions(BLOCK, 16 * MIB, 2 * MIB, options));
     system = another();
   }
 
@@ -232,7 +233,8 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   /// Lets a client have the volume open.
   void connectClient(String name) {
     exports.add(
-        new ExportView(name, null, null, MIB, false, 1, List.of("127.0.0.1:4711"), IoCountersView.NONE));
+        new ExportView(
+            name, null, null, MIB, false, 1, List.of("127.0.0.1:4711"), IoCountersView.NONE));
   }
 
   static SortedSet<String> tags(String... tags) {

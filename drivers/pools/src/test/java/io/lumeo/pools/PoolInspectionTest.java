@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
 import io.lumeo.pools.FaultInjectingPool.Fault;
+import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
@@ -91,7 +91,12 @@ class PoolInspectionTest {
 
   private PoolStorageSystem another() {
     return new PoolStorageSystem(
-        "pool", pool, host, directory.resolve("state"), () -> FaultInjectingPool.NOW, new Random(seed++));
+        "pool",
+        pool,
+        host,
+        directory.resolve("state"),
+        () -> FaultInjectingPool.NOW,
+        new Random(seed++));
   }
 
   private List<String> names() throws StorageSystemException {
@@ -124,7 +129,8 @@ class PoolInspectionTest {
           .isInstanceOf(StorageException.OutOfSpace.class);
     }
     var clone = new Change.CreateClone(request.snapshot(), "c", true, FaultInjectingPool.tags());
-    assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageSystemException.OutOfSpace.class);
+    assertThatThrownBy(() -> system.plan(clone))
+        .isInstanceOf(StorageSystemException.OutOfSpace.class);
 
     assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
@@ -134,7 +140,8 @@ class PoolInspectionTest {
   @Test
   void aSnapshotThatIsGoneIsNotFound() {
     var gone = new InspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
-    assertThatThrownBy(() -> system.inspect(gone, ProgressMonitor.none())).isInstanceOf(NotFound.class);
+    assertThatThrownBy(() -> system.inspect(gone, ProgressMonitor.none()))
+        .isInstanceOf(NotFound.class);
   }
 
   @Test
@@ -147,7 +154,8 @@ class PoolInspectionTest {
   @Test
   void leftoversOfAKilledInspectionAreRemoved() throws Exception {
     pool.injectFaultAt(1, Fault.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+        .isInstanceOf(SimulatedCrash.class);
     pool.clearFault();
     assertThat(names()).hasSize(3);
 
@@ -167,7 +175,8 @@ class PoolInspectionTest {
   @Test
   void aCloneThatIsGoneNeedsNoRemoval() throws Exception {
     pool.injectFaultAt(1, Fault.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(SimulatedCrash.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
+        .isInstanceOf(SimulatedCrash.class);
     pool.clearFault();
     var left = another().unfinishedPlans().getLast();
     assertThat(another().resume(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);

@@ -18,7 +18,9 @@ class PoolLockWaiterTest {
   void waitsForABrieflyLockedPool(@TempDir Path directory) throws IOException {
     var files = PoolFiles.in(directory);
     var other =
-        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 16 << 20, 2 << 20, PoolOptions.DEFAULT));
+        ThinVolumeManager.create(
+            files,
+            new ThinVolumeManager.FormatOptions(64 << 10, 16 << 20, 2 << 20, PoolOptions.DEFAULT));
     var tries = new AtomicInteger();
 
     var opened =

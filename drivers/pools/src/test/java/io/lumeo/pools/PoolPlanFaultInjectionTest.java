@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
 import io.lumeo.pools.FaultInjectingPool.Fault;
+import io.lumeo.pools.FaultInjectingPool.SimulatedCrash;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
@@ -16,9 +16,9 @@ import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
-import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.RecordSamples;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,8 +77,7 @@ class PoolPlanFaultInjectionTest {
         new Scenario(
             "extends itself",
             pool ->
-                new Change.SetAutoExtend(
-                    pool.pool(), new AutoExtendRule(75, 25, true, 64 * MIB))),
+                new Change.SetAutoExtend(pool.pool(), new AutoExtendRule(75, 25, true, 64 * MIB))),
         new Scenario("rename", pool -> new Change.Rename(pool.uuid("v"), "new")),
         new Scenario("tags", pool -> new Change.SetTags(pool.uuid("v"), tags("a", "b"), tags())),
         new Scenario("trash", pool -> new Change.Trash(pool.uuid("s"), Duration.ofDays(1))),
@@ -109,7 +108,8 @@ class PoolPlanFaultInjectionTest {
   }
 
   /// A complete replicated snapshot.
-  private static String arrived(FaultInjectingPool pool, String name) throws StorageSystemException {
+  private static String arrived(FaultInjectingPool pool, String name)
+      throws StorageSystemException {
     pool.apply(copy(pool, name, null));
     pool.apply(new Change.CompleteCopy(pool.uuid(name)));
     return pool.uuid(name);
@@ -157,7 +157,9 @@ class PoolPlanFaultInjectionTest {
     seen.add(
         "%d %d %s"
             .formatted(
-                status.dataTotalBytes(), status.metadataTotalBytes(), pool.volumes.storedOptions()));
+                status.dataTotalBytes(),
+                status.metadataTotalBytes(),
+                pool.volumes.storedOptions()));
     return seen;
   }
 
@@ -175,7 +177,8 @@ class PoolPlanFaultInjectionTest {
 
   @FunctionalInterface
   private interface Trial {
-    void run(FaultInjectingPool pool, Plan plan, List<String> before, List<String> after) throws Exception;
+    void run(FaultInjectingPool pool, Plan plan, List<String> before, List<String> after)
+        throws Exception;
   }
 
   /// Runs a scenario once per change, injecting the fault at that change.
@@ -280,7 +283,8 @@ class PoolPlanFaultInjectionTest {
               .isInstanceOf(Unreachable.class);
           pool.clearFault();
           var outcome = pool.system.resume(left.getFirst(), ProgressMonitor.none());
-          assertThat(captureState(pool, plan)).isEqualTo(outcome.result() == Result.DONE ? after : before);
+          assertThat(captureState(pool, plan))
+              .isEqualTo(outcome.result() == Result.DONE ? after : before);
         });
   }
 
@@ -315,7 +319,8 @@ class PoolPlanFaultInjectionTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(SimulatedCrash.class);
       pool.volumes.delete("s", io.lumeo.thin.PoolProgressMonitor.NONE);
       var restarted = pool.another();
-      var outcome = restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
+      var outcome =
+          restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);
       assertThat(pool.has("before")).isFalse();
       assertThat(pool.read("v")).isEqualTo(2);
@@ -331,7 +336,8 @@ class PoolPlanFaultInjectionTest {
       pool.volumes.rename("s", "wanted");
       pool.createUnmanaged("s");
       var restarted = pool.another();
-      assertThatThrownBy(() -> restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none()))
+      assertThatThrownBy(() ->
+              restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none()))
           .hasMessageContaining("'s' was renamed to 'wanted'");
       assertThat(pool.has("s")).isTrue();
     }
@@ -345,7 +351,8 @@ class PoolPlanFaultInjectionTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(SimulatedCrash.class);
       pool.write("v", 9); // by a client, before anybody looks for unfinished plans
       var restarted = pool.another();
-      var outcome = restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
+      var outcome =
+          restarted.resume(restarted.unfinishedPlans().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.DONE);
       assertThat(pool.read("v")).isEqualTo(9);
     }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyResult;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -58,7 +58,8 @@ class PoolReplicationTest {
       directory = Files.createDirectory(dir.resolve(name));
       var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
       ThinVolumeManager.create(
-              PoolFiles.in(directory), new ThinVolumeManager.FormatOptions(BLOCK, dataBytes, 2 * MIB, options))
+              PoolFiles.in(directory),
+              new ThinVolumeManager.FormatOptions(BLOCK, dataBytes, 2 * MIB, options))
           .close();
       system = new PoolStorageSystem(name, this, dir.resolve("state"), () -> now, new Random(1));
     }

@@ -38,8 +38,7 @@ class PoolStateTest {
 
   /// Each is a snapshot of the previous one and has a client.
   @Test
-  void accessesPerVolumeDoNotDependOnVolumeCount(@TempDir Path directory)
-      throws Exception {
+  void accessesPerVolumeDoNotDependOnVolumeCount(@TempDir Path directory) throws Exception {
     var volumes = new AccessCountingList<ThinVolume>(PoolStateTest::snapshot);
     var exports =
         new AccessCountingList<ExportView>(i ->

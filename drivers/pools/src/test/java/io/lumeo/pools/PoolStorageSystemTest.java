@@ -8,33 +8,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.Unsupported;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Change.FileSystemResize;
-import io.lumeo.storage.plan.PoolLockManager;
+import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.DataLossWarning;
-import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolStatus;
@@ -75,7 +75,8 @@ class PoolStorageSystemTest {
     pool.close();
   }
 
-  private void assertRefused(Change change, Class<? extends StorageSystemException> type, String expectedText) {
+  private void assertRefused(
+      Change change, Class<? extends StorageSystemException> type, String expectedText) {
     assertThatThrownBy(() -> pool.system.plan(change))
         .isInstanceOf(type)
         .hasMessageContaining(expectedText)
@@ -122,7 +123,10 @@ class PoolStorageSystemTest {
     assertThat(snapshot.readOnly()).isTrue();
     assertThat(snapshot.capabilities())
         .containsExactlyInAnyOrder(
-            StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.ROLL_BACK, StorageCapability.TRASH);
+            StorageCapability.THIN_SNAPSHOT,
+            StorageCapability.CLONE,
+            StorageCapability.ROLL_BACK,
+            StorageCapability.TRASH);
     assertThat(inventory.snapshotsOf(volume.uuid())).containsExactly(snapshot);
   }
 
@@ -144,7 +148,8 @@ class PoolStorageSystemTest {
   void aClientMakesAVolumeOpen() throws Exception {
     pool.createUnmanaged("v");
     assertThat(pool.volume("v").open()).isFalse();
-    pool.exports.add(new ExportView("v", null, null, MIB, false, 1, List.of(), IoCountersView.NONE));
+    pool.exports.add(
+        new ExportView("v", null, null, MIB, false, 1, List.of(), IoCountersView.NONE));
     assertThat(pool.volume("v").open()).isTrue();
   }
 
@@ -192,7 +197,8 @@ class PoolStorageSystemTest {
     assertThatThrownBy(elsewhere::inventory)
         .isInstanceOf(Busy.class)
         .hasMessageContaining("could not reach the pool of other");
-    var nowhere = system(() -> new PoolHandle(open(directory.resolve("no")), ExportController.NONE));
+    var nowhere =
+        system(() -> new PoolHandle(open(directory.resolve("no")), ExportController.NONE));
     assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
   }
 
@@ -218,7 +224,8 @@ class PoolStorageSystemTest {
             return List.of();
           }
         };
-    return new PoolStorageSystem("other", access, directory.resolve("state"), () -> NOW, new Random(2));
+    return new PoolStorageSystem(
+        "other", access, directory.resolve("state"), () -> NOW, new Random(2));
   }
 
   @Test
@@ -252,7 +259,8 @@ class PoolStorageSystemTest {
 
   @Test
   void systemNameMustBeAValidDirectoryName() {
-    assertThatThrownBy(() -> new PoolStorageSystem("../x", pool, directory, () -> NOW, new Random(1)))
+    assertThatThrownBy(
+            () -> new PoolStorageSystem("../x", pool, directory, () -> NOW, new Random(1)))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -269,7 +277,8 @@ class PoolStorageSystemTest {
     assertThat(outcome.volumes()).containsExactly(made.uuid());
     assertThat(outcome.effects()).first().asString().contains("an empty volume 'v'");
     assertThat(made.sizeBytes()).isEqualTo(MIB + 512);
-    assertThat(made.tags()).contains("b", VolumeTags.MANAGED, VolumeTags.planTag(new PlanId(plan.id())));
+    assertThat(made.tags())
+        .contains("b", VolumeTags.MANAGED, VolumeTags.planTag(new PlanId(plan.id())));
   }
 
   @Test
@@ -335,15 +344,21 @@ class PoolStorageSystemTest {
     assertRefused(snapshot(v, "s", "a b"), Refused.class, "invalid tag");
     assertRefused(snapshot(v, "s", "lumeo.run=x"), Refused.class, "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(VolumeTags.MANAGED), tags()), Refused.class, "reserved by Lumeo");
+        new Change.SetTags(v, tags(VolumeTags.MANAGED), tags()),
+        Refused.class,
+        "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(), tags(VolumeTags.origin("u"))), Refused.class, "reserved by Lumeo");
+        new Change.SetTags(v, tags(), tags(VolumeTags.origin("u"))),
+        Refused.class,
+        "reserved by Lumeo");
     assertRefused(
         new Change.CreateVolume(pool.pool(), "w", 0, tags()),
         InvalidArgument.class,
         "multiple of 512");
     assertRefused(
-        new Change.CreateVolume("other", "w", MIB, tags()), NotFound.class, "pool other does not exist");
+        new Change.CreateVolume("other", "w", MIB, tags()),
+        NotFound.class,
+        "pool other does not exist");
     assertRefused(snapshot("gone", "s"), NotFound.class, "volume gone does not exist");
   }
 
@@ -371,7 +386,8 @@ class PoolStorageSystemTest {
   @Test
   void anExtensionNeverShrinks() throws Exception {
     var v = pool.createUnmanaged("v");
-    var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.GROW_IF_DETECTED));
+    var plan =
+        pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.GROW_IF_DETECTED));
     pool.apply(plan);
     assertThat(pool.volume("v").sizeBytes()).isEqualTo(2 * MIB);
     var again = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, FileSystemResize.LEAVE));
@@ -411,8 +427,7 @@ class PoolStorageSystemTest {
         .isTrue();
     assertRefused(
         new Change.ExtendPoolMetadata(pool.pool(), 20L << 30), Refused.class, "the format limit");
-    assertRefused(
-        new Change.ExtendPoolMetadata(pool.pool(), MIB), Refused.class, "cannot shrink");
+    assertRefused(new Change.ExtendPoolMetadata(pool.pool(), MIB), Refused.class, "cannot shrink");
   }
 
   @Test
@@ -518,7 +533,8 @@ class PoolStorageSystemTest {
     pool.apply(plan);
     assertThat(pool.volumes.options().discard()).isEqualTo(DiscardMode.NO_PASSDOWN);
     pool.apply(new Change.SetDiscards(pool.pool(), "ignore"));
-    assertThat(pool.system.inventory().pools().getFirst().supports(StorageCapability.TRIM)).isFalse();
+    assertThat(pool.system.inventory().pools().getFirst().supports(StorageCapability.TRIM))
+        .isFalse();
     assertThat(pool.system.plan(new Change.SetDiscards(pool.pool(), "ignore")).isEmpty()).isTrue();
     pool.apply(new Change.SetDiscards(pool.pool(), "passdown"));
     assertRefused(
@@ -594,7 +610,8 @@ class PoolStorageSystemTest {
     var advice =
         new RemedyAdvisor(seen, pool.system::preview, List.of()).freeSpace(seen.pools().getFirst());
     pool.apply(new Change.RestoreFromTrash(v));
-    assertRefused(ChangeRemedyConverter.toChange(advice.getLast()), Refused.class, "no longer in the trash");
+    assertRefused(
+        ChangeRemedyConverter.toChange(advice.getLast()), Refused.class, "no longer in the trash");
   }
 
   @Test
@@ -613,7 +630,8 @@ class PoolStorageSystemTest {
   void volumeTrashedUnderItsOwnNameIsRestored() throws Exception {
     pool.createUnmanaged("v");
     var s = pool.snapshot("v", "s");
-    pool.volumes.setTags("s", Set.of(VolumeTags.MANAGED, VolumeTags.trash("s"), VolumeTags.trashUntil(NOW)));
+    pool.volumes.setTags(
+        "s", Set.of(VolumeTags.MANAGED, VolumeTags.trash("s"), VolumeTags.trashUntil(NOW)));
     pool.apply(new Change.RestoreFromTrash(s));
     assertThat(pool.volume("s").tags()).containsExactly(VolumeTags.MANAGED);
   }
@@ -783,7 +801,8 @@ class PoolStorageSystemTest {
     assertThat(pool.system.exclusiveBytes(Set.of(v, s, "gone"), ProgressMonitor.none()))
         .isEqualTo(Map.of(v, 0L, s, 0L));
     pool.write("v", 2);
-    assertThat(pool.system.exclusiveBytes(Set.of(v), ProgressMonitor.none())).isEqualTo(Map.of(v, BLOCK));
+    assertThat(pool.system.exclusiveBytes(Set.of(v), ProgressMonitor.none()))
+        .isEqualTo(Map.of(v, BLOCK));
   }
 
   @Test
@@ -907,7 +926,8 @@ class PoolStorageSystemTest {
             "exactly one data device",
             new Change.RestoreGroupMetadata(pool.pool(), "b"),
             "no metadata backups");
-    changes.forEach((change, expectedText) -> assertRefused(change, Unsupported.class, expectedText));
+    changes.forEach(
+        (change, expectedText) -> assertRefused(change, Unsupported.class, expectedText));
   }
 
   @Test

@@ -53,8 +53,10 @@ class VolumeLineageTest {
   }
 
   private boolean mayMeet(String volume, String snapshot) throws IOException {
-    var state = PoolState.read(new PoolHandle(volumes, ExportController.NONE), FaultInjectingPool.NOW);
-    return VolumeLineage.of(state, volumes.get(volume)).mayShareAncestor(VolumeLineage.of(state, volumes.get(snapshot)));
+    var state =
+        PoolState.read(new PoolHandle(volumes, ExportController.NONE), FaultInjectingPool.NOW);
+    return VolumeLineage.of(state, volumes.get(volume))
+        .mayShareAncestor(VolumeLineage.of(state, volumes.get(snapshot)));
   }
 
   @Test

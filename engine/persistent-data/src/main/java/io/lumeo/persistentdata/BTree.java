@@ -168,7 +168,8 @@ public final class BTree {
   /// Visits the entries with keys in `[begin, end)` in ascending order.
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
-  public void forEach(long root, long begin, long end, BTreeEntryVisitor visitor) throws IOException {
+  public void forEach(long root, long begin, long end, BTreeEntryVisitor visitor)
+      throws IOException {
     new BTreeWalker(transaction, valueBytes, begin, end).forEachEntry(root, visitor);
   }
 

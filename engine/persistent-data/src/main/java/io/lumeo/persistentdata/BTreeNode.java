@@ -119,7 +119,8 @@ final class BTreeNode {
     if (flags(node) != flags(sibling) || valueBytes(node) != valueBytes(sibling)) {
       throw damaged(
           BlockHeader.blockNumber(sibling),
-          "its type differs from that of its sibling, block %d".formatted(BlockHeader.blockNumber(node)));
+          "its type differs from that of its sibling, block %d"
+              .formatted(BlockHeader.blockNumber(node)));
     }
   }
 
@@ -130,7 +131,8 @@ final class BTreeNode {
   }
 
   static StorageException.Damaged tooDeep(long root) {
-    return damaged(root, "its subtree is deeper than %d levels".formatted(BTreeShadowPath.MAX_DEPTH));
+    return damaged(
+        root, "its subtree is deeper than %d levels".formatted(BTreeShadowPath.MAX_DEPTH));
   }
 
   /// Checks that the leaf's value size is `valueBytes`.

@@ -44,7 +44,7 @@ public final class BTreeNodeReader {
   /// the next call.
   ///
   /// @param readAhead the number of consecutive blocks that will be read, starting with this one;
-  ///     at least 1
+  ///   at least 1
   /// @throws StorageException.Damaged if the block is out of range or is not such a node
   public BTreeNodeView read(long block, int readAhead) throws IOException {
     int offset = load(block, readAhead);

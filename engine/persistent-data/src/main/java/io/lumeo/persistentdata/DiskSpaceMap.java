@@ -22,14 +22,16 @@ import org.jspecify.annotations.Nullable;
 /// that races with an update of the same block may return the old or the new count, or throw.
 public final class DiskSpaceMap {
   private static final int ENTRIES = SpaceMapBitmap.ENTRIES;
-  private static final BTreeCostModel INDEX_COST = BTreeCostModel.ofValues(SpaceMapIndexEntry.BYTES);
+  private static final BTreeCostModel INDEX_COST =
+      BTreeCostModel.ofValues(SpaceMapIndexEntry.BYTES);
   private static final int MAX_BITMAPS = Integer.MAX_VALUE - 8;
   private static final VarHandle BITMAP_BLOCK = MethodHandles.arrayElementVarHandle(long[].class);
 
   private final TransactionManager transaction;
   private final BTree indexTree;
   private final RefCountOverflowTree overflow;
-  private final MemorySegment indexEntry = MemorySegment.ofArray(new byte[SpaceMapIndexEntry.BYTES]);
+  private final MemorySegment indexEntry =
+      MemorySegment.ofArray(new byte[SpaceMapIndexEntry.BYTES]);
 
   private long indexRoot;
   private volatile long blockCount;
@@ -103,7 +105,8 @@ public final class DiskSpaceMap {
     if (root.blockCount() < 0
         || Math.ceilDiv(root.blockCount(), ENTRIES) > transaction.blockCount()) {
       throw new StorageException.Damaged(
-          "invalid block count %d".formatted(root.blockCount()), Remedy.manual("repair the metadata"));
+          "invalid block count %d".formatted(root.blockCount()),
+          Remedy.manual("repair the metadata"));
     }
     blockCount = root.blockCount();
     int bitmapCount = bitmapCount(blockCount);
@@ -498,7 +501,8 @@ public final class DiskSpaceMap {
   /// Returns the worst-case metadata blocks needed for `up` increments and `down` decrements of
   /// arbitrary blocks.
   public long blocksToUpdateCounts(long up, long down) {
-    return Math.min(up + down, bitmaps.length) + overflow.blocksToUpdateCounts(up, down, blockCount);
+    return Math.min(up + down, bitmaps.length)
+        + overflow.blocksToUpdateCounts(up, down, blockCount);
   }
 
   /// Returns the worst-case metadata blocks that [#commit] needs for a map of `blocks` blocks.
@@ -529,7 +533,7 @@ public final class DiskSpaceMap {
       // Fail before allocating an index of that size in memory.
       throw new StorageException.OutOfSpace(
           ("tracking %d data blocks needs %d more metadata blocks, but only %d are free;"
-              + " use larger metadata or a larger data block size")
+                  + " use larger metadata or a larger data block size")
               .formatted(newBlockCount, bitmapCount - bitmap, transaction.allocatableBlockCount()));
     }
     if (bitmap > 0) {

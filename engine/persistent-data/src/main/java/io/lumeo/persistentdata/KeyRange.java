@@ -4,8 +4,7 @@ package io.lumeo.persistentdata;
 public record KeyRange(long begin, long end) {
   public KeyRange {
     if (begin < 0 || begin > end) {
-      throw new IllegalArgumentException(
-          "invalid key range [%d, %d)".formatted(begin, end));
+      throw new IllegalArgumentException("invalid key range [%d, %d)".formatted(begin, end));
     }
   }
 

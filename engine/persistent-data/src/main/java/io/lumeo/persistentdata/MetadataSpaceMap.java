@@ -110,7 +110,8 @@ final class MetadataSpaceMap {
     var indexBytes = transaction.readUncached(indexBlock, BlockKind.INDEX);
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
       index[bitmap] =
-          SpaceMapIndexEntry.read(MemorySegment.ofArray(indexBytes), SpaceMapIndexEntry.offsetInBlock(bitmap));
+          SpaceMapIndexEntry.read(
+              MemorySegment.ofArray(indexBytes), SpaceMapIndexEntry.offsetInBlock(bitmap));
       var bytes = transaction.readUncached(index[bitmap].block(), BlockKind.BITMAP);
       SpaceMapBitmap.unpack(bytes, counts, bitmap * ENTRIES);
       var counted = SpaceMapIndexEntry.of(index[bitmap].block(), bytes);
@@ -162,7 +163,9 @@ final class MetadataSpaceMap {
       return 0;
     }
     int count = counts[(int) block] & COUNT;
-    return count < SpaceMapBitmap.OVERFLOW ? count : overflow.getOrDefault(block, SpaceMapBitmap.OVERFLOW);
+    return count < SpaceMapBitmap.OVERFLOW
+        ? count
+        : overflow.getOrDefault(block, SpaceMapBitmap.OVERFLOW);
   }
 
   boolean isOrWasShared(long block) {
@@ -210,7 +213,7 @@ final class MetadataSpaceMap {
         freeCount() == 0
             ? "all %d metadata blocks are in use; extend the metadata".formatted(blockCount())
             : ("the %d free metadata blocks cannot be reused before the next commit;"
-                + " commit, or extend the metadata")
+                    + " commit, or extend the metadata")
                 .formatted(freeCount()));
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.persistentdata;
 
-/// The reference counts observed during a metadata check. Like a [SpaceMapBitmap] it uses two bits per
-/// block, so 32 blocks are counted and [compared][SpaceMapChecker#compare] in one step. Not
+/// The reference counts observed during a metadata check. Like a [SpaceMapBitmap] it uses two bits
+/// per block, so 32 blocks are counted and [compared][SpaceMapChecker#compare] in one step. Not
 /// thread-safe.
 public final class ReferenceCounts {
   private static final int WORD_SHIFT = 5;
@@ -25,7 +25,9 @@ public final class ReferenceCounts {
       long first = from & -SpaceMapBitmap.ENTRIES_PER_WORD;
       to = Math.min(end, first + SpaceMapBitmap.ENTRIES_PER_WORD);
       long ones =
-          SpaceMapBitmap.LOW_BITS >>> (Long.SIZE - 2 * (int) (to - from)) << (2 * (int) (from - first));
+          SpaceMapBitmap.LOW_BITS
+              >>> (Long.SIZE - 2 * (int) (to - from))
+              << (2 * (int) (from - first));
       var chunk = chunks[(int) (first >> CHUNK_SHIFT)];
       if (chunk == null) {
         chunk = new long[LONGS_PER_CHUNK];

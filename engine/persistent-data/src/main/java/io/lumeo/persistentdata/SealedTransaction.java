@@ -44,7 +44,7 @@ public final class SealedTransaction {
   /// is durable leaves the previous transaction, a later crash this one.
   ///
   /// @param superblock [TransactionManager#BLOCK_BYTES] filled by the caller; this method sets the
-  ///     checksum
+  ///   checksum
   /// @throws IOException if a write or flush fails
   public void write(MemorySegment superblock) throws IOException {
     if (!frames.isEmpty()) {

@@ -53,7 +53,7 @@ public final class SpaceMapChecker {
   ///
   /// @param transaction may be opened [without counts][TransactionManager#openWithoutSpaceMap]
   /// @throws IOException if the traversal fails; unreadable blocks are reported to the listener
-  ///     instead
+  ///   instead
   public static SpaceMapChecker ofMetadata(
       TransactionManager transaction, SpaceMapRoot root, Listener listener) throws IOException {
     var counts = new SpaceMapChecker(transaction, "metadata", transaction.blockCount(), listener);
@@ -67,7 +67,7 @@ public final class SpaceMapChecker {
   ///
   /// @param root its block count must not exceed the number that the metadata can track
   /// @throws IOException if the traversal fails; unreadable blocks are reported to the listener
-  ///     instead
+  ///   instead
   public static SpaceMapChecker ofData(
       TransactionManager transaction, SpaceMapRoot root, Listener listener) throws IOException {
     var counts = new SpaceMapChecker(transaction, "data", root.blockCount(), listener);

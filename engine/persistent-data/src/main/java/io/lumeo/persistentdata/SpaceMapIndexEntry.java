@@ -47,7 +47,9 @@ record SpaceMapIndexEntry(long block, int freeCount, int noneFreeBefore) {
   static SpaceMapIndexEntry of(long block, byte[] bitmap) {
     int firstZero = SpaceMapBitmap.findZero(bitmap, 0, SpaceMapBitmap.ENTRIES, List.of());
     return new SpaceMapIndexEntry(
-        block, SpaceMapBitmap.zeroCount(bitmap), firstZero < 0 ? SpaceMapBitmap.ENTRIES : firstZero);
+        block,
+        SpaceMapBitmap.zeroCount(bitmap),
+        firstZero < 0 ? SpaceMapBitmap.ENTRIES : firstZero);
   }
 
   /// Returns whether these hints contradict the `counted` ones. A search start that is too low is

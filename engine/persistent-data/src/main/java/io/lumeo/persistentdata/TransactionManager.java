@@ -33,7 +33,8 @@ public final class TransactionManager {
   public static final int BLOCK_BYTES = 4096;
 
   /// The maximum number of metadata blocks (15.875 GiB), limited by the single index block.
-  public static final long MAX_BLOCKS = (long) SpaceMapIndexEntry.PER_BLOCK * SpaceMapBitmap.ENTRIES;
+  public static final long MAX_BLOCKS =
+      (long) SpaceMapIndexEntry.PER_BLOCK * SpaceMapBitmap.ENTRIES;
 
   private final BlockDevice device;
   private final BlockCache cache;
@@ -57,7 +58,7 @@ public final class TransactionManager {
   /// about `cacheBytes` of memory.
   ///
   /// @throws StorageException.InvalidArgument if `blockCount` is out of range or the device is too
-  ///     small
+  ///   small
   public static TransactionManager create(BlockDevice device, long blockCount, long cacheBytes)
       throws IOException {
     requireCapacity(device, blockCount);
@@ -161,7 +162,7 @@ public final class TransactionManager {
   /// Allocates a zero-filled block with a count of one.
   ///
   /// @throws StorageException.OutOfSpace if no block is free, other than those freed since the last
-  ///     completed commit
+  ///   completed commit
   public AllocatedBlock newBlock(BlockKind kind) throws IOException {
     var frame = newFrame(kind);
     return new AllocatedBlock(frame.block(), frame.segment());
@@ -281,7 +282,7 @@ public final class TransactionManager {
   /// next commit.
   ///
   /// @throws StorageException.InvalidArgument if the count is below the current one, or exceeds
-  ///     [#MAX_BLOCKS] or the device
+  ///   [#MAX_BLOCKS] or the device
   public void extend(long newBlockCount) throws IOException {
     if (newBlockCount < blockCount() || newBlockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(

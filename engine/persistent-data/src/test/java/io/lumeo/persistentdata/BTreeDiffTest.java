@@ -49,7 +49,8 @@ class BTreeDiffTest {
     keys.addAll(is.keySet());
     return keys.stream()
         .filter(key -> !Objects.equals(was.get(key), is.get(key)))
-        .map(key -> new Difference(key, was.getOrDefault(key, ABSENT), is.getOrDefault(key, ABSENT)))
+        .map(
+            key -> new Difference(key, was.getOrDefault(key, ABSENT), is.getOrDefault(key, ABSENT)))
         .toList();
   }
 

@@ -55,7 +55,8 @@ class BTreeTest {
     assertThat(tree.lookup(root, 0, -7)).isEqualTo(-7);
     assertThat(tree.highestKey(root)).isEqualTo(OptionalLong.empty());
     assertThat(tree.remove(root, 3)).isEqualTo(new BTreeRemovalResult(root, 0));
-    assertThat(tree.removeRange(root, 0, Long.MAX_VALUE)).isEqualTo(new BTreeRemovalResult(root, 0));
+    assertThat(tree.removeRange(root, 0, Long.MAX_VALUE))
+        .isEqualTo(new BTreeRemovalResult(root, 0));
   }
 
   @Test
@@ -363,7 +364,7 @@ class BTreeTest {
     assertThat(damages)
         .containsExactly(
             ("B-tree node in metadata block %d is damaged: its subtree is deeper than 64"
-                + " levels; check the metadata")
+                    + " levels; check the metadata")
                 .formatted(root));
     for (var attempt :
         List.<ThrowingRunnable>of(

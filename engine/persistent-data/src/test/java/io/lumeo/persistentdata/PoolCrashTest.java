@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.PowerCutException;
-import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.SimulatedPowerSupply;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

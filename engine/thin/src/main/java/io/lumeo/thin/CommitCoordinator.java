@@ -121,8 +121,7 @@ final class CommitCoordinator {
     } catch (IOException e) {
       // Closing the pool commits, so a commit rejected just afterwards loses nothing.
       if (!pool.isClosed()) {
-        LOG.log(
-            System.Logger.Level.ERROR, "periodic pool commit failed: {0}", e.getMessage());
+        LOG.log(System.Logger.Level.ERROR, "periodic pool commit failed: {0}", e.getMessage());
       }
     }
   }
@@ -222,7 +221,8 @@ final class CommitCoordinator {
   /// Data blocks freed by a durable transaction that must be discarded before reuse.
   private record PendingDiscard(PoolMetadata owner, FreedBlockSet blocks) {}
 
-  private @Nullable PendingDiscard commitLocked(PoolMetadata.@Nullable SealedCommit sealed) throws IOException {
+  private @Nullable PendingDiscard commitLocked(PoolMetadata.@Nullable SealedCommit sealed)
+      throws IOException {
     try {
       if (dataDirty) {
         dataDirty = false;

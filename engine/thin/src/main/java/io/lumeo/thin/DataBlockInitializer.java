@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.thin.metadata.ThinDeviceState;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -40,7 +40,9 @@ final class DataBlockInitializer {
     long after = before + source.byteSize();
     if (data instanceof ProvisioningDevice device && !originCovers(offset - before)) {
       long origin =
-          mapping == BlockMapping.HOLE ? ProvisioningDevice.ZEROES : BlockMapping.dataBlock(mapping);
+          mapping == BlockMapping.HOLE
+              ? ProvisioningDevice.ZEROES
+              : BlockMapping.dataBlock(mapping);
       device.provision(newBlock, origin, before, source);
       return;
     }

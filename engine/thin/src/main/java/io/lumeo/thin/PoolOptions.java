@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param lowWaterBlocks free data blocks below which an event is raised, once per crossing
 /// @param zeroNewBlocks whether a partly written new block is zeroed first (the opposite of the
-///     kernel's `skip_block_zeroing`)
+///   kernel's `skip_block_zeroing`)
 /// @param discard how discards are handled
 /// @param readOnly whether to open the pool read-only
 /// @param errorIfNoSpace whether writes to a full pool fail immediately instead of queueing
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param autoExtension the auto-extend settings of the data file, or null if disabled
 /// @param metadataCacheBytes the size limit of the cache of clean metadata blocks
 /// @param commitPeriod how long a metadata change may stay uncommitted without a flush; 1 to 300
-///     seconds
+///   seconds
 public record PoolOptions(
     long lowWaterBlocks,
     boolean zeroNewBlocks,

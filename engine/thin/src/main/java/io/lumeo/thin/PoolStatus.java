@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// @param transactionId an unsigned 64-bit number
 /// @param heldRoot the block of the metadata snapshot, or null if there is none
 /// @param snapshotTicksLeft how many more snapshots (or snapshot batches) the 24-bit snapshot clock
-///     allows
+///   allows
 public record PoolStatus(
     PoolMode mode,
     boolean needsCheck,

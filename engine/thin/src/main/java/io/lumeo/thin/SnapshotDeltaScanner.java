@@ -2,9 +2,9 @@ package io.lumeo.thin;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
-import io.lumeo.thin.metadata.ThinDeviceState;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +79,10 @@ final class SnapshotDeltaScanner {
         Math.ceilDiv(common, blockBytes),
         (block, oldMapping, newMapping) ->
             BlockMapping.dataBlock(oldMapping) == BlockMapping.dataBlock(newMapping)
-                || add(block, block + 1, hasData(block, newMapping) ? ExtentState.DATA : ExtentState.HOLE));
+                || add(
+                    block,
+                    block + 1,
+                    hasData(block, newMapping) ? ExtentState.DATA : ExtentState.HOLE));
     if (common < end) {
       // Include the older snapshot's last block, which it may have exposed only in part.
       addAllFrom(Math.max(first, common / blockBytes));

@@ -4,8 +4,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.thin.metadata.ThinDeviceState;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -226,8 +226,8 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// The mapping of a block that can be overwritten in place, or [BlockMapping#HOLE]. The caller holds
-  /// the stripe.
+  /// The mapping of a block that can be overwritten in place, or [BlockMapping#HOLE]. The caller
+  /// holds the stripe.
   private long exclusiveMapping(long virtualBlock) throws IOException {
     // Order matters: a device lost in an abort must not be looked up in a commit that lacks it.
     var metadata = pool.metadata();
@@ -440,7 +440,8 @@ public final class ThinDevice implements BlockDevice {
   }
 
   private boolean isOrBecomesHole(long from, long to) throws IOException {
-    return pool.metadata().lookup(state, from / blockBytes) == BlockMapping.HOLE || unmapLast(from, to);
+    return pool.metadata().lookup(state, from / blockBytes) == BlockMapping.HOLE
+        || unmapLast(from, to);
   }
 
   /// Unmaps the last block if the range covers all of it that lies within the device; otherwise
@@ -493,7 +494,7 @@ public final class ThinDevice implements BlockDevice {
   ///
   /// @return a token; the caller records the new size while it [is current][#requireCurrent]
   /// @throws StorageException.Busy if a concurrent operation changed the size or content, which are
-  ///     then left unchanged
+  ///   then left unchanged
   public PendingShrink shrink(long newSizeBytes) throws IOException {
     PendingShrink shrink;
     // Wait for in-flight I/O, so that all of its mappings are visible.
@@ -524,7 +525,7 @@ public final class ThinDevice implements BlockDevice {
     if (state.shrink != shrink) {
       throw new StorageException.Busy(
           ("thin device %s was resized or rolled back concurrently; check its size and"
-              + " retry if needed")
+                  + " retry if needed")
               .formatted(state.id));
     }
   }
@@ -636,14 +637,17 @@ public final class ThinDevice implements BlockDevice {
               0,
               end,
               (block, otherMapping, ownMapping) -> {
-                found.set((int) block, BlockMapping.dataBlock(otherMapping) != BlockMapping.dataBlock(ownMapping));
+                found.set(
+                    (int) block,
+                    BlockMapping.dataBlock(otherMapping) != BlockMapping.dataBlock(ownMapping));
                 return true;
               });
     }
     return found;
   }
 
-  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written concurrently.
+  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written
+  /// concurrently.
   ///
   /// @throws StorageException.OutOfRange if `begin` is outside the device
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails

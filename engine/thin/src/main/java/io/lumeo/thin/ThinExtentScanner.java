@@ -22,7 +22,8 @@ final class ThinExtentScanner {
   private @Nullable ExtentState runState;
   private boolean proceed = true;
 
-  ThinExtentScanner(ThinPool pool, ThinDeviceState state, long begin, long end, ExtentVisitor visitor) {
+  ThinExtentScanner(
+      ThinPool pool, ThinDeviceState state, long begin, long end, ExtentVisitor visitor) {
     this.pool = pool;
     this.state = state;
     this.blockBytes = pool.dataBlockBytes();

@@ -4,11 +4,11 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.thin.metadata.DataBlockSize;
-import io.lumeo.thin.metadata.ThinDeviceState;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
+import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 /// A thin pool in the kernel's dm-thin format: a metadata device, and a data device from which thin
 /// devices allocate.
 ///
-/// Devices are identified by number, as in the kernel; [io.lumeo.thin.volume.ThinVolumeManager] adds names
-/// and sizes. [PoolState] holds the metadata and mode, [CommitCoordinator] commits transactions, and
-/// [FreeSpaceManager] handles waiting for space. Thread-safe.
+/// Devices are identified by number, as in the kernel; [io.lumeo.thin.volume.ThinVolumeManager]
+/// adds names and sizes. [PoolState] holds the metadata and mode, [CommitCoordinator] commits
+/// transactions, and [FreeSpaceManager] handles waiting for space. Thread-safe.
 ///
 /// **Lock order:** stripe lock ([StripedBlockLocks]), commit lock, metadata lock, device lock
 /// ([ThinDeviceState#tree]).
@@ -63,7 +63,7 @@ public final class ThinPool implements Closeable {
     if (blocks == 0) {
       throw new StorageException.InvalidArgument(
           ("the data device (%d bytes) is smaller than one data block (%d bytes); use a"
-              + " larger device or a smaller block size")
+                  + " larger device or a smaller block size")
               .formatted(data.sizeBytes(), dataBlockBytes));
     }
     PoolMetadata.format(metadata, sectors, blocks);
@@ -85,7 +85,7 @@ public final class ThinPool implements Closeable {
     if (data.sizeBytes() < needed) {
       throw new StorageException.Damaged(
           ("the data device has %d bytes but the pool needs %d; it is truncated or belongs"
-              + " to another pool")
+                  + " to another pool")
               .formatted(data.sizeBytes(), needed));
     }
     return new ThinPool(state, clock);
@@ -126,7 +126,8 @@ public final class ThinPool implements Closeable {
   /// mapped.
   ///
   /// @param additional whether the device's mapped block count will increase
-  record Reservation(PoolMetadata owner, ThinDeviceState device, boolean additional, long dataBlock) {}
+  record Reservation(
+      PoolMetadata owner, ThinDeviceState device, boolean additional, long dataBlock) {}
 
   /// Reserves a data block for a write to `device`. Returns null if none is available; the caller
   /// then releases its stripe lock, calls [#awaitSpace] and retries.
@@ -222,7 +223,8 @@ public final class ThinPool implements Closeable {
     return unmap(device, begin, end, PoolMetadata::blocksToDiscard);
   }
 
-  private long unmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate) throws IOException {
+  private long unmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate)
+      throws IOException {
     commits.throttleDirtyMetadata();
     for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS; ; commitsLeft--) {
       long stop = tryUnmap(device, begin, end, estimate, commitsLeft);
@@ -234,7 +236,8 @@ public final class ThinPool implements Closeable {
   }
 
   /// Returns `begin`, with no effect, if a commit may free the missing metadata space.
-  private long tryUnmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate, int commitsLeft)
+  private long tryUnmap(
+      ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate, int commitsLeft)
       throws IOException {
     state.lock();
     try {
@@ -303,7 +306,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @param sizeBytes the device size, which the pool's metadata does not store
   /// @param externalOrigin the source for reads of unmapped blocks, or null for zeroes; owned by
-  ///     the caller
+  ///   the caller
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.InvalidArgument if the size is negative or the origin is in this pool
   public ThinDevice openDevice(
@@ -311,8 +314,7 @@ public final class ThinPool implements Closeable {
       throws IOException {
     if (sizeBytes < 0) {
       throw new StorageException.InvalidArgument(
-          "invalid thin device size of %d bytes: must not be negative"
-              .formatted(sizeBytes));
+          "invalid thin device size of %d bytes: must not be negative".formatted(sizeBytes));
     }
     if (externalOrigin instanceof ThinDevice origin && origin.belongsTo(this)) {
       throw new StorageException.InvalidArgument(
@@ -397,7 +399,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if an origin does not exist
   /// @throws StorageException.AlreadyExists if a snapshot id is in use
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public void createSnapshots(List<SnapshotPair> pairs) throws IOException {
     change(
         pairs.stream().map(SnapshotPair::origin).toList(),
@@ -410,7 +412,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public void rollBack(ThinId target, ThinId source) throws IOException {
     rollBack(target, source, null, _ -> {});
   }
@@ -420,10 +422,10 @@ public final class ThinPool implements Closeable {
   /// and origin are unchanged.
   ///
   /// @param displaced a new device that receives the old content of `target`, to be [deleted
-  ///     incrementally][#deleteIncrementally]; null drops that content in the same update
+  ///   incrementally][#deleteIncrementally]; null drops that content in the same update
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public void rollBack(
       ThinId target,
       ThinId source,
@@ -506,7 +508,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is open
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public boolean deleteIncrementally(ThinId id, PoolProgressMonitor progress) throws IOException {
     var device = underMetadataLock(now -> now.beginDeletion(id));
     try {
@@ -527,7 +529,8 @@ public final class ThinPool implements Closeable {
 
   /// Unmaps the device's unshared leaves, which leaves little work for the deletion. Returns false
   /// if canceled.
-  private boolean unmapExclusive(ThinDeviceState device, PoolProgressMonitor progress) throws IOException {
+  private boolean unmapExclusive(ThinDeviceState device, PoolProgressMonitor progress)
+      throws IOException {
     long end = underMetadataLock(now -> now.highestMapped(device)) + 1;
     for (long at = 0; ; ) {
       if (!progress.update(Math.min(at, end), end)) {
@@ -674,7 +677,8 @@ public final class ThinPool implements Closeable {
   /// Reports progress and checks for cancellation.
   ///
   /// @throws InterruptedIOException if `progress` cancels the operation
-  public static void reportProgress(PoolProgressMonitor progress, long done, long total, String operation)
+  public static void reportProgress(
+      PoolProgressMonitor progress, long done, long total, String operation)
       throws InterruptedIOException {
     if (!progress.update(done, total)) {
       throw new InterruptedIOException(operation + " was stopped after " + done + " of " + total);
@@ -827,7 +831,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if the data would shrink
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public void extendData(long newBytes) throws IOException {
     space.beginExtension();
     try {
@@ -863,7 +867,8 @@ public final class ThinPool implements Closeable {
             "cannot shrink the pool's data from %d to %d bytes; specify a larger size"
                 .formatted(before * dataBlockBytes, newBytes));
       }
-      return blocks == before || hasMetadataSpace(now -> now.blocksToExtendData(blocks), commitsLeft);
+      return blocks == before
+          || hasMetadataSpace(now -> now.blocksToExtendData(blocks), commitsLeft);
     } finally {
       state.unlock();
     }
@@ -979,7 +984,8 @@ public final class ThinPool implements Closeable {
 
   /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
   /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
-  private void change(Collection<ThinId> quiesced, SpaceEstimate estimate, MetadataUpdate change) throws IOException {
+  private void change(Collection<ThinId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
+      throws IOException {
     state.requireChangeable();
     commits.throttleDirtyMetadata();
     try (var _ = stripes.lockDevices(quiesced)) {
@@ -997,13 +1003,16 @@ public final class ThinPool implements Closeable {
   }
 
   private void retryWithCommits(Attempt attempt) throws IOException {
-    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS; !attempt.tryOnce(commitsLeft); commitsLeft--) {
+    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS;
+        !attempt.tryOnce(commitsLeft);
+        commitsLeft--) {
       commits.makeDurable();
     }
   }
 
   /// Returns false, with no effect, if a commit may free the missing metadata space.
-  private boolean tryChange(SpaceEstimate estimate, MetadataUpdate change, int commitsLeft) throws IOException {
+  private boolean tryChange(SpaceEstimate estimate, MetadataUpdate change, int commitsLeft)
+      throws IOException {
     state.lock();
     try {
       state.requireChangeable();

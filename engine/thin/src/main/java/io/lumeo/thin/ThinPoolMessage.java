@@ -42,7 +42,7 @@ public sealed interface ThinPoolMessage {
       default ->
           throw new StorageException.InvalidArgument(
               ("unknown pool message '%s': expected create_thin, create_snap, delete,"
-                  + " set_transaction_id, reserve_metadata_snap or release_metadata_snap")
+                      + " set_transaction_id, reserve_metadata_snap or release_metadata_snap")
                   .formatted(tokens.getFirst()));
     };
   }

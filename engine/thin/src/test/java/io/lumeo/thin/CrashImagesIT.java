@@ -1,7 +1,5 @@
 package io.lumeo.thin;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
@@ -21,7 +19,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class CrashImagesIT {
   private static final long METADATA_BYTES = 1L << 20;
   private static final long BLOCK_BYTES = 64 << 10;
-  private static final int STEPS = 200; private static final int MIN_IMAGES = 21;
+  private static final int STEPS = 200;
+  private static final int MIN_IMAGES = 21;
 
   /// The sampling interval, in metadata disk operations.
   private static final int SAMPLE = 6;
@@ -47,7 +46,7 @@ class CrashImagesIT {
       model.step();
     }
     metadata.inject(DiskFault.NONE);
-    
+
     pool.close();
   }
 

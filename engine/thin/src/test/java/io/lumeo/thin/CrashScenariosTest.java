@@ -6,8 +6,8 @@ import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;

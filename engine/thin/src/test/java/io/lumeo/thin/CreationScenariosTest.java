@@ -168,7 +168,8 @@ class CreationScenariosTest {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(8 * GIB)) {
       ThinPool.format(metadata, data, GIB);
-      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+      try (var pool =
+          ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.createThin(new ThinId(0));
         var device = pool.openDevice(new ThinId(0), 4 * GIB, false, null);
         device.write(2 * GIB - 3, bytes(5, 6));

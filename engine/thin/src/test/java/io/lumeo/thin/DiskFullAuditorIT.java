@@ -167,7 +167,8 @@ class DiskFullAuditorIT {
 
   /// Rolls back and forth on a nearly full disk until a rollback's completion is not recorded.
   /// Returns the resulting size.
-  private static long rollBackUntilUnrecorded(ThinVolumeManager volumes, Path ballast) throws IOException {
+  private static long rollBackUntilUnrecorded(ThinVolumeManager volumes, Path ballast)
+      throws IOException {
     for (int pages = 1; pages < 100; pages++) {
       fillBut(pages, ballast);
       for (int i = 0; i < 200; i++) {

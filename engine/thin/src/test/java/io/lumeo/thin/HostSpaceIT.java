@@ -77,7 +77,9 @@ class HostSpaceIT {
         device.flush();
       }
     }
-    assertThat(ThinVolumeManager.check(PoolFiles.in(directory), PoolProgressMonitor.NONE).problems()).isEmpty();
+    assertThat(
+            ThinVolumeManager.check(PoolFiles.in(directory), PoolProgressMonitor.NONE).problems())
+        .isEmpty();
   }
 
   /// Ensures that some later allocations reuse punched blocks.

@@ -208,7 +208,8 @@ class MetadataResizeScenariosTest {
   void largeDeviceIsDeletedIncrementallyWhenMetadataIsLow() throws IOException {
     try (var scenario = wideAndFull(40_000)) {
       var pool = scenario.pool();
-      assertThat(pool.metadata().canAllocate(pool.metadata().blocksToDelete(new ThinId(1)))).isFalse();
+      assertThat(pool.metadata().canAllocate(pool.metadata().blocksToDelete(new ThinId(1))))
+          .isFalse();
       assertThat(pool.status().mode()).isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
 
       pool.delete(new ThinId(1));
@@ -266,7 +267,8 @@ class MetadataResizeScenariosTest {
               () ->
                   pool.metadata()
                       .createSnapshots(
-                          List.of(new ThinPool.SnapshotPair(new ThinId(ThinId.MAX), new ThinId(1)))),
+                          List.of(
+                              new ThinPool.SnapshotPair(new ThinId(ThinId.MAX), new ThinId(1)))),
               () -> pool.metadata().rollBack(new ThinId(0), new ThinId(1), null)
             }) {
           assertThatThrownBy(refused::run)
@@ -380,7 +382,8 @@ class MetadataResizeScenariosTest {
       device.flush();
       exhaust(device);
       scenario.crash(random);
-      assertThat(ThinPoolFixture.read(scenario.device(0, 40_000), 0, 1)[0]).isIn((byte) 9, (byte) 1);
+      assertThat(ThinPoolFixture.read(scenario.device(0, 40_000), 0, 1)[0])
+          .isIn((byte) 9, (byte) 1);
       scenario.pool().extendMetadata(1 << 20);
       scenario.pool().message("create_thin 1");
     }

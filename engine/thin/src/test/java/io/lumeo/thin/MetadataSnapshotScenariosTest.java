@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
+import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
@@ -142,7 +142,8 @@ class MetadataSnapshotScenariosTest {
   }
 
   /// Each device of the metadata snapshot with its mappings, read from the disk as a tool would.
-  private static Map<Integer, Map<Long, Long>> mappings(ThinPoolFixture scenario) throws IOException {
+  private static Map<Integer, Map<Long, Long>> mappings(ThinPoolFixture scenario)
+      throws IOException {
     var live = PoolMetadata.readSuperblock(scenario.metadata, false);
     var transaction = TransactionManager.open(scenario.metadata, live.metadataMap(), 1 << 20);
     var held =

@@ -51,7 +51,8 @@ public final class ModelPool {
   private long nextValue = 1;
 
   /// The pool's persistent state other than its devices.
-  private record PoolAttributes(long transactionId, boolean held, long dataBlocks, long metadataBlocks) {}
+  private record PoolAttributes(
+      long transactionId, boolean held, long dataBlocks, long metadataBlocks) {}
 
   private PoolAttributes facts;
 
@@ -160,7 +161,8 @@ public final class ModelPool {
         long blocks = facts.dataBlocks() + 1 + random.nextInt(8);
         expect(
             "extend data to " + blocks,
-            new PoolAttributes(facts.transactionId(), facts.held(), blocks, facts.metadataBlocks()));
+            new PoolAttributes(
+                facts.transactionId(), facts.held(), blocks, facts.metadataBlocks()));
         pool.extendData(blocks * pool.status().dataBlockBytes());
         durable();
       }
@@ -295,7 +297,8 @@ public final class ModelPool {
 
   /// A discard leaves its edges as they are in blocks that are shared, which the model does not
   /// know of.
-  private void syncDiscardEdges(ThinId id, int first, int length, long[] before) throws IOException {
+  private void syncDiscardEdges(ThinId id, int first, int length, long[] before)
+      throws IOException {
     long[] found = read(device(id));
     long[] now = devices.get(id);
     for (int page = first; page < first + length; page++) {

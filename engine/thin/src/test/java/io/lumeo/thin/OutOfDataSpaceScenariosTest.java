@@ -41,7 +41,8 @@ class OutOfDataSpaceScenariosTest {
     return waitingWrite(scenario, device, 0);
   }
 
-  private static BackgroundTask waitingWrite(ThinPoolFixture scenario, ThinDevice device, long offset) {
+  private static BackgroundTask waitingWrite(
+      ThinPoolFixture scenario, ThinDevice device, long offset) {
     var waiting = new CountDownLatch(1);
     scenario
         .pool()
@@ -582,7 +583,9 @@ class OutOfDataSpaceScenariosTest {
       var device = scenario.create(0, 32);
       device.write(0, bytes(1, 4 * BLOCK));
       // The metadata is too small for this many blocks.
-      scenario.pool().setOptions(options.withAutoExtension(new AutoExtendConfig(1L << 50, 1L << 62)));
+      scenario
+          .pool()
+          .setOptions(options.withAutoExtension(new AutoExtendConfig(1L << 50, 1L << 62)));
       assertThatThrownBy(() -> device.write(4 * BLOCK, bytes(1, 1)))
           .isInstanceOf(StorageException.OutOfSpace.class);
       assertThat(scenario.eventsOf(PoolEvent.ExtensionFailed.class)).isNotEmpty();
@@ -669,7 +672,8 @@ class OutOfDataSpaceScenariosTest {
   /// All writers without space wait for one extension; other I/O does not.
   @Test
   void writersThatFindNoSpaceShareOneStepOfGrowth() throws IOException {
-    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(8 * BLOCK, 32 * BLOCK));
+    var options =
+        PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(8 * BLOCK, 32 * BLOCK));
     try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
@@ -691,8 +695,8 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  private static void wakeByAChange(ThinPoolFixture scenario, int transactionId, BackgroundTask writer)
-      throws IOException {
+  private static void wakeByAChange(
+      ThinPoolFixture scenario, int transactionId, BackgroundTask writer) throws IOException {
     awaitParked(writer);
     scenario.pool().message("set_transaction_id %d %d".formatted(transactionId, transactionId + 1));
     scenario.pool().commit();

@@ -330,7 +330,9 @@ class PoolCommitTest {
       assertHolds(device, 0, 512, 1);
       var gate = new DiskOperationGate(Operation.READ);
       scenario.metadata.inject(gate);
-      try (var holder = BackgroundTask.run(() -> scenario.pool().usage(new ThinId(0), PoolProgressMonitor.NONE))) {
+      try (var holder =
+          BackgroundTask.run(
+              () -> scenario.pool().usage(new ThinId(0), PoolProgressMonitor.NONE))) {
         gate.awaitArrival();
         assertThat(holder.isDone()).isFalse();
         try (var io =
@@ -504,7 +506,8 @@ class PoolCommitTest {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(64L * BLOCK)) {
       ThinPool.format(metadata, data, BLOCK);
-      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+      try (var pool =
+          ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.createThin(new ThinId(0));
         var device = pool.openDevice(new ThinId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, 2 * BLOCK));

@@ -120,7 +120,9 @@ class RestoredMetadataIT {
     restore(dump, restored);
 
     assertConsistent(restored);
-    assertThat(ThinDump.dumpWithLumeo(restored)).as("dump-restore-dump-is-idempotent").isEqualTo(dump);
+    assertThat(ThinDump.dumpWithLumeo(restored))
+        .as("dump-restore-dump-is-idempotent")
+        .isEqualTo(dump);
     assertThat(ThinDump.dumpWithLumeo(metadata)).as("dump-is-idempotent").isEqualTo(dump);
     var ids = ThinDump.parse(dump).devices().keySet().stream().toList();
     use(restored, ids.getFirst(), ids.getLast());

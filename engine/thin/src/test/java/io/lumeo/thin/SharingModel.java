@@ -56,7 +56,8 @@ public final class SharingModel {
   }
 
   /// The expected content of a metadata snapshot, regardless of later changes.
-  private record MetadataSnapshot(SortedMap<ThinId, Device> devices, int time, long transactionId) {}
+  private record MetadataSnapshot(
+      SortedMap<ThinId, Device> devices, int time, long transactionId) {}
 
   final List<String> log = new ArrayList<>();
 

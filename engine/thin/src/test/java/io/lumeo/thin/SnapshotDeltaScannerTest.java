@@ -97,8 +97,8 @@ class SnapshotDeltaScannerTest {
   }
 
   /// Reads only the reported extents, in pieces.
-  private static byte[] applyDelta(@Nullable SnapshotContent base, ThinDevice snapshot, Random random)
-      throws IOException {
+  private static byte[] applyDelta(
+      @Nullable SnapshotContent base, ThinDevice snapshot, Random random) throws IOException {
     var size = (int) snapshot.sizeBytes();
     var copy = base == null ? new byte[size] : Arrays.copyOf(base.content(), size);
     int limit = 1 + random.nextInt(4);

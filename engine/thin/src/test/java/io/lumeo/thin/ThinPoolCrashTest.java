@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
-import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ThinPoolModelTest;
+import io.lumeo.testing.SimulatedPowerSupply;
 import io.lumeo.thin.repair.ThinPoolFixture;
+import io.lumeo.thin.repair.ThinPoolModelTest;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -91,7 +91,8 @@ class ThinPoolCrashTest {
       DiskFault powerCuts =
           (operation, _, _) -> {
             if (operation == DiskFault.Operation.FLUSH
-                || (operation != DiskFault.Operation.READ && others.incrementAndGet() % each == 0)) {
+                || (operation != DiskFault.Operation.READ
+                    && others.incrementAndGet() % each == 0)) {
               for (int i = 0; i < crashesAtEach; i++) {
                 crash();
               }

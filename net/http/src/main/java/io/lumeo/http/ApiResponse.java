@@ -15,9 +15,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param content the body
 /// @param recordable the version of the body that may be stored, in the audit log and for retried
-///     requests
+///   requests
 public record ApiResponse(
-    int status, String mediaType, Content content, Content recordable, Map<String, String> headers) {
+    int status,
+    String mediaType,
+    Content content,
+    Content recordable,
+    Map<String, String> headers) {
   /// A response body.
   public sealed interface Content {}
 
@@ -53,7 +57,9 @@ public record ApiResponse(
 
   /// A 202 response; `location` reports the progress.
   public static ApiResponse accepted(String location, Object task) {
-    return json(202, task).withHeader("Location", location).withHeader("Preference-Applied", "respond-async");
+    return json(202, task)
+        .withHeader("Location", location)
+        .withHeader("Preference-Applied", "respond-async");
   }
 
   /// A 204 response.
@@ -88,7 +94,8 @@ public record ApiResponse(
   /// Decorates the source of a streamed body. Other responses are returned unchanged.
   public ApiResponse mapSource(UnaryOperator<BodyWriter> decorator) {
     return content instanceof StreamingBody(var source)
-        ? new ApiResponse(status, mediaType, new StreamingBody(decorator.apply(source)), recordable, headers)
+        ? new ApiResponse(
+            status, mediaType, new StreamingBody(decorator.apply(source)), recordable, headers)
         : this;
   }
 
@@ -111,7 +118,8 @@ public record ApiResponse(
 
   /// Returns a copy for which `value` is stored instead of the body, which contains a secret.
   public ApiResponse withRecordable(Object value) {
-    return new ApiResponse(status, mediaType, content, new BufferedBody(Json.write(value)), headers);
+    return new ApiResponse(
+        status, mediaType, content, new BufferedBody(Json.write(value)), headers);
   }
 
   /// The response for a failure.
@@ -131,7 +139,9 @@ public record ApiResponse(
   public @Nullable Object recordableTree() throws InvalidJsonException {
     // A streamed response gets a buffered recordable body only from withRecordable(), as JSON.
     boolean isJson = mediaType.endsWith("json") || content instanceof StreamingBody;
-    return recordable instanceof BufferedBody(var bytes) && bytes.length > 0 && isJson ? Json.read(bytes) : null;
+    return recordable instanceof BufferedBody(var bytes) && bytes.length > 0 && isJson
+        ? Json.read(bytes)
+        : null;
   }
 
   private static ApiResponse json(int status, @Nullable Object value) {

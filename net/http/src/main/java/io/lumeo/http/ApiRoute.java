@@ -68,7 +68,7 @@ public final class ApiRoute {
     /// Handles a call. It may block, and runs concurrently with others.
     ///
     /// @throws Exception becomes an [ErrorResponse], with the code of a
-    ///     [io.lumeo.problem.ProblemSource]
+    ///   [io.lumeo.problem.ProblemSource]
     ApiResponse handle(RequestContext call) throws Exception;
   }
 
@@ -239,7 +239,7 @@ public final class ApiRoute {
   /// Runs the handler. A storage failure maps to the same problem on every route and system.
   ///
   /// @throws IOException if the handler fails; other checked exceptions are wrapped in
-  ///     [HttpProblemException]
+  ///   [HttpProblemException]
   public ApiResponse handle(RequestContext call) throws IOException {
     try {
       return handler.handle(call);
@@ -274,19 +274,24 @@ public final class ApiRoute {
   ///
   /// @param rawPath the requested path
   /// @throws StorageException.Denied if the caller lacks the role, or the path is outside its
-  ///     scopes
+  ///   scopes
   public void authorize(CallerIdentity caller, String rawPath) throws IOException {
     if (role != null && !caller.role().includes(role)) {
       throw new StorageException.Denied(
           "%s has the role %s, but this request needs %s; ask an administrator"
-              .formatted(caller.name(), JsonRecordMapper.enumName(caller.role()), JsonRecordMapper.enumName(role)));
+              .formatted(
+                  caller.name(),
+                  JsonRecordMapper.enumName(caller.role()),
+                  JsonRecordMapper.enumName(role)));
     }
     if (!caller.canAccess(resource(RequestRouter.decode(rawPath)))) {
       throw new StorageException.Denied(
           "the token of %s is limited to %s; ask an administrator for a token with a wider scope"
               .formatted(
                   caller.name(),
-                  caller.scopes().stream().map(TokenScope::path).collect(Collectors.joining(", "))));
+                  caller.scopes().stream()
+                      .map(TokenScope::path)
+                      .collect(Collectors.joining(", "))));
     }
   }
 

@@ -8,7 +8,8 @@ import java.util.List;
 /// @param via the authentication method
 /// @param from the client's address
 /// @param scopes a token's scopes; empty for no limit
-public record CallerIdentity(String name, UserRole role, AuthMethod via, String from, List<TokenScope> scopes) {
+public record CallerIdentity(
+    String name, UserRole role, AuthMethod via, String from, List<TokenScope> scopes) {
   /// A caller without scope limits.
   public CallerIdentity(String name, UserRole role, AuthMethod via, String from) {
     this(name, role, via, from, List.of());

@@ -48,8 +48,7 @@ public record ErrorResponse(
       case ProblemSource known -> of(known.problem());
 
       case IOException e -> of(ProblemSource.problemOf(e));
-      default ->
-          of(ProblemCode.INTERNAL, "internal server error; see the server's log");
+      default -> of(ProblemCode.INTERNAL, "internal server error; see the server's log");
     };
   }
 

@@ -24,8 +24,10 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import org.slf4j.MDC;
 
-/// Converts Helidon's request to a [HttpServerRequest], calls the handler, and sends its [ApiResponse].
-record HelidonHandlerAdapter(HttpServer.Handler handler, TrustedProxies proxies, HttpConnectionLimiter connections) {
+/// Converts Helidon's request to a [HttpServerRequest], calls the handler, and sends its
+/// [ApiResponse].
+record HelidonHandlerAdapter(
+    HttpServer.Handler handler, TrustedProxies proxies, HttpConnectionLimiter connections) {
   private static final Logger LOG = System.getLogger(HelidonHandlerAdapter.class.getName());
 
   /// Each connection has its own thread, and Helidon exposes its reader only to listeners.
@@ -53,12 +55,15 @@ record HelidonHandlerAdapter(HttpServer.Handler handler, TrustedProxies proxies,
   void handle(ServerRequest received, ServerResponse serverResponse) {
     var id = HttpServerRequest.newId();
     var endpoints =
-        new HttpConnectionLimiter.Endpoints(received.localPeer().address(), received.remotePeer().address());
+        new HttpConnectionLimiter.Endpoints(
+            received.localPeer().address(), received.remotePeer().address());
     try (var _ = MDC.putCloseable("request", id);
         var exchange = new ServerExchange(connections, endpoints)) {
       var progressHead =
-          ApiResponse.streaming(JsonProgressStream.MEDIA_TYPE, ApiResponse.BodyWriter.EMPTY).withSecurityHeaders();
-      var lines = new JsonProgressStream(exchange.body(new ResponseBody(progressHead, serverResponse)));
+          ApiResponse.streaming(JsonProgressStream.MEDIA_TYPE, ApiResponse.BodyWriter.EMPTY)
+              .withSecurityHeaders();
+      var lines =
+          new JsonProgressStream(exchange.body(new ResponseBody(progressHead, serverResponse)));
       var request = request(id, received, lines, exchange);
       var response = handler.handleOrError(request);
       boolean keepAlive =
@@ -119,14 +124,17 @@ record HelidonHandlerAdapter(HttpServer.Handler handler, TrustedProxies proxies,
         exchange);
   }
 
-  private static void send(HttpServerRequest request, ApiResponse response, ServerResponse serverResponse)
+  private static void send(
+      HttpServerRequest request, ApiResponse response, ServerResponse serverResponse)
       throws IOException {
     boolean isHead = request.method().equals("HEAD");
     switch (response.content()) {
       case ApiResponse.BufferedBody(var bytes) when isHead || bytes.length == 0 ->
           sendHead(request, response, serverResponse);
-      case ApiResponse.BufferedBody(var bytes) -> sendBody(request, response, out -> out.write(bytes), serverResponse);
-      case ApiResponse.StreamingBody(var source) when !isHead -> sendBody(request, response, source, serverResponse);
+      case ApiResponse.BufferedBody(var bytes) ->
+          sendBody(request, response, out -> out.write(bytes), serverResponse);
+      case ApiResponse.StreamingBody(var source) when !isHead ->
+          sendBody(request, response, source, serverResponse);
       case ApiResponse.StreamingBody _ when response.headers().containsKey("Content-Length") ->
           sendHead(request, response, serverResponse);
       case ApiResponse.StreamingBody _ ->
@@ -137,14 +145,18 @@ record HelidonHandlerAdapter(HttpServer.Handler handler, TrustedProxies proxies,
     }
   }
 
-  private static void sendHead(HttpServerRequest request, ApiResponse response, ServerResponse serverResponse)
+  private static void sendHead(
+      HttpServerRequest request, ApiResponse response, ServerResponse serverResponse)
       throws IOException {
     setHead(response, serverResponse);
     request.exchange().runWithTimeout(serverResponse::send);
   }
 
   private static void sendBody(
-      HttpServerRequest request, ApiResponse response, ApiResponse.BodyWriter source, ServerResponse serverResponse)
+      HttpServerRequest request,
+      ApiResponse response,
+      ApiResponse.BodyWriter source,
+      ServerResponse serverResponse)
       throws IOException {
     var body = new ResponseBody(response, serverResponse);
     var out = request.exchange().body(body);

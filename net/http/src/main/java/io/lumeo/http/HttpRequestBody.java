@@ -107,7 +107,8 @@ public final class HttpRequestBody extends InputStream implements RequestContext
       return -1;
     }
     try {
-      return exchange.transferWithTimeout(() -> receive(bytes, from, Math.min(maxBytes, SLICE_BYTES)));
+      return exchange.transferWithTimeout(
+          () -> receive(bytes, from, Math.min(maxBytes, SLICE_BYTES)));
     } catch (IOException | RuntimeException e) {
       // Helidon throws various unchecked exceptions for a disconnect or malformed HTTP.
       failure =

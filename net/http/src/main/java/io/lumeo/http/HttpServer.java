@@ -178,7 +178,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private HttpRouting.Builder routing(Handler handler) {
-    return HttpRouting.builder().any(new HelidonHandlerAdapter(handler, proxies, connections)::handle);
+    return HttpRouting.builder()
+        .any(new HelidonHandlerAdapter(handler, proxies, connections)::handle);
   }
 
   private <B extends ListenerConfig.BuilderBase<B, ?>> B configure(B listener) {
@@ -215,7 +216,7 @@ public final class HttpServer implements AutoCloseable {
           case INTERNAL -> "internal server error; see the server's log";
           case BAD_REQUEST ->
               ("%s: expected HTTP/1.1 with one Host header, one body length and at most %d"
-                  + " KiB of headers")
+                      + " KiB of headers")
                   .formatted(status.reasonPhrase(), MAX_HEADERS_KIB);
           default -> status.reasonPhrase();
         };

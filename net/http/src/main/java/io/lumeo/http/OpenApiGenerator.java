@@ -83,7 +83,8 @@ public final class OpenApiGenerator {
       operation.put("parameters", parameters);
     }
     if (!(route.requestBody() instanceof BodyType.NoBody)) {
-      operation.put("requestBody", Map.of("required", true, "content", content(route.requestBody())));
+      operation.put(
+          "requestBody", Map.of("required", true, "content", content(route.requestBody())));
     }
     var responses = new LinkedHashMap<String, Object>();
     responses.put(Integer.toString(route.status), response("Success", route.responseBody()));
@@ -169,7 +170,8 @@ public final class OpenApiGenerator {
     for (var subtype : JsonRecordMapper.subtypes(sealed)) {
       var reference = schema(subtype);
       subtypes.add(reference);
-      mapping.put(JsonRecordMapper.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
+      mapping.put(
+          JsonRecordMapper.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
     }
     var discriminator = Map.of("propertyName", JsonRecordMapper.TYPE, "mapping", mapping);
     return Map.of("oneOf", subtypes, "discriminator", discriminator);

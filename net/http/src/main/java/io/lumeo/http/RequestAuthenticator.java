@@ -8,12 +8,13 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /// Identifies the [CallerIdentity] of a request from the credentials that a server accepts: tokens,
-/// sessions, client certificates or trusted addresses. [ApiRoute#authorize] then authorizes the caller.
-/// Thread-safe if the verifiers are.
+/// sessions, client certificates or trusted addresses. [ApiRoute#authorize] then authorizes the
+/// caller. Thread-safe if the verifiers are.
 ///
 /// @param verifiers are tried in order
 /// @param challenge tells a client without valid credentials how to authenticate
-public record RequestAuthenticator(List<CredentialVerifier> verifiers, Supplier<HttpProblemException> challenge) {
+public record RequestAuthenticator(
+    List<CredentialVerifier> verifiers, Supplier<HttpProblemException> challenge) {
   private static final Pattern LITERAL_HOST = Pattern.compile("localhost|[\\d.]+|\\[[0-9a-f:.]+]");
 
   /// Verifies one kind of credential.

@@ -32,7 +32,8 @@ public record RequestContext(
     ProgressListener progress,
     AtomicBoolean isRecorded) {
   /// A call without headers or body, with which the server invokes one of its own handlers.
-  public static RequestContext internal(CallerIdentity caller, Map<String, String> path, Map<String, String> query) {
+  public static RequestContext internal(
+      CallerIdentity caller, Map<String, String> path, Map<String, String> query) {
     return new RequestContext(
         caller,
         "",
@@ -150,9 +151,7 @@ public record RequestContext(
   /// @throws StorageException.InvalidArgument unless it is an integer from `min` to `max`
   public static long parseNumber(String name, String text, long min, long max)
       throws StorageException {
-    if (text.matches("\\d{1,18}")
-        && Long.parseLong(text) >= min
-        && Long.parseLong(text) <= max) {
+    if (text.matches("\\d{1,18}") && Long.parseLong(text) >= min && Long.parseLong(text) <= max) {
       return Long.parseLong(text);
     }
     throw new StorageException.InvalidArgument(
@@ -179,7 +178,8 @@ public record RequestContext(
   public <E extends Enum<E>> Optional<E> enumParam(String name, Class<E> type, String errorFormat)
       throws StorageException {
     var constants = new LinkedHashMap<String, E>();
-    EnumSet.allOf(type).forEach(constant -> constants.put(JsonRecordMapper.enumName(constant), constant));
+    EnumSet.allOf(type)
+        .forEach(constant -> constants.put(JsonRecordMapper.enumName(constant), constant));
     var text = query(name);
     if (text.isPresent() && !constants.containsKey(text.get())) {
       throw new StorageException.InvalidArgument(

@@ -34,7 +34,8 @@ public record RequestRouter(List<ApiRoute> routes) {
     ///
     /// @throws IOException if the query is malformed or has an unknown parameter. Public reads
     ///   accept those, because scrapers add their own
-    public RequestContext call(HttpServerRequest request, CallerIdentity caller) throws IOException {
+    public RequestContext call(HttpServerRequest request, CallerIdentity caller)
+        throws IOException {
       var query = request.query();
       boolean isPublicRead = route.role() == null && !request.isMutating();
       for (var name : query.keySet()) {
@@ -86,13 +87,15 @@ public record RequestRouter(List<ApiRoute> routes) {
   }
 
   public static HttpProblemException notFound(HttpServerRequest request) {
-    return new HttpProblemException(ProblemCode.NOT_FOUND, "resource " + request.rawPath() + " does not exist");
+    return new HttpProblemException(
+        ProblemCode.NOT_FOUND, "resource " + request.rawPath() + " does not exist");
   }
 
   public static HttpProblemException methodNotAllowed(HttpServerRequest request, String allowed) {
     return new HttpProblemException(
         ProblemCode.METHOD_NOT_ALLOWED,
-        "%s does not support %s; allowed methods: %s".formatted(request.rawPath(), request.method(), allowed),
+        "%s does not support %s; allowed methods: %s"
+            .formatted(request.rawPath(), request.method(), allowed),
         "Allow",
         allowed);
   }

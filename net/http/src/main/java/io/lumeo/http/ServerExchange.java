@@ -32,7 +32,8 @@ public final class ServerExchange implements AutoCloseable {
     void onTransferEnd(int bytes);
   }
 
-  public ServerExchange(HttpConnectionLimiter connections, HttpConnectionLimiter.Endpoints endpoints) {
+  public ServerExchange(
+      HttpConnectionLimiter connections, HttpConnectionLimiter.Endpoints endpoints) {
     this.connections = connections;
     this.endpoints = endpoints;
   }

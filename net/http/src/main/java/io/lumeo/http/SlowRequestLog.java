@@ -31,7 +31,9 @@ public final class SlowRequestLog {
   public void record(Supplier<String> id, String method, String path, long startNanos) {
     var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     if (elapsed.compareTo(threshold) >= 0) {
-      add(new SlowRequest(id.get(), method, path, elapsed.toMillis(), Instant.now().minus(elapsed)));
+      add(
+          new SlowRequest(
+              id.get(), method, path, elapsed.toMillis(), Instant.now().minus(elapsed)));
     }
   }
 

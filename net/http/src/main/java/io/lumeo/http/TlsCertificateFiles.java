@@ -28,7 +28,7 @@ public record TlsCertificateFiles(Path chain, Path key) {
   /// Reads both files.
   ///
   /// @throws StorageException.InvalidArgument if either is invalid, or the key does not match the
-  ///     certificate
+  ///   certificate
   public Tls read() throws IOException {
     try {
       var certificates = certificates();
@@ -41,7 +41,8 @@ public record TlsCertificateFiles(Path chain, Path key) {
           .build();
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
-          "%s and %s are not a valid certificate and key: %s".formatted(chain, key, e.getMessage()));
+          "%s and %s are not a valid certificate and key: %s"
+              .formatted(chain, key, e.getMessage()));
     }
   }
 
@@ -65,7 +66,7 @@ public record TlsCertificateFiles(Path chain, Path key) {
     if (!text.find()) {
       throw new StorageException.InvalidArgument(
           ("%s contains no unencrypted 'PRIVATE KEY'; convert the key with 'openssl pkcs8"
-              + " -topk8 -nocrypt'")
+                  + " -topk8 -nocrypt'")
               .formatted(key));
     }
     var bytes = Base64.getMimeDecoder().decode(text.group(1));

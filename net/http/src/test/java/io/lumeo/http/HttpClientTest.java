@@ -31,7 +31,9 @@ class HttpClientTest {
   @ParameterizedTest
   @ValueSource(ints = {302, 307, 429, 503})
   void aRequestIsNeitherRedirectedNorRetried(int status) throws IOException {
-    assertThat(get(10, ApiResponse.noContent().withStatus(status).withHeader("Location", "/other")).status())
+    assertThat(
+            get(10, ApiResponse.noContent().withStatus(status).withHeader("Location", "/other"))
+                .status())
         .isEqualTo(status);
     assertThat(paths).containsExactly("/first");
   }

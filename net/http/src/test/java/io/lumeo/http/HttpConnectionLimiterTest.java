@@ -64,14 +64,16 @@ class HttpConnectionLimiterTest {
   @Test
   void aStalledTransferClosesTheConnection() throws Exception {
     var channel = accept();
-    assertThatThrownBy(() -> exchange(channel).transferWithTimeout(() -> channel.read(ByteBuffer.allocate(1))))
+    assertThatThrownBy(
+            () -> exchange(channel).transferWithTimeout(() -> channel.read(ByteBuffer.allocate(1))))
         .isInstanceOf(IOException.class);
     assertThat(channel.isOpen()).isFalse();
   }
 
   private ServerExchange exchange(SocketChannel channel) throws IOException {
     return new ServerExchange(
-        limits, new HttpConnectionLimiter.Endpoints(channel.getLocalAddress(), channel.getRemoteAddress()));
+        limits,
+        new HttpConnectionLimiter.Endpoints(channel.getLocalAddress(), channel.getRemoteAddress()));
   }
 
   private SocketChannel accept() throws IOException {

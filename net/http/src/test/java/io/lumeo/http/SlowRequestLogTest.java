@@ -12,7 +12,10 @@ class SlowRequestLogTest {
     var slow = new SlowRequestLog(Duration.ofHours(1), 100);
     for (int i = 0; i <= 100; i++) {
       slow.record(
-          HttpServerRequest::newId, "GET", "/" + i, System.nanoTime() - Duration.ofHours(1).toNanos());
+          HttpServerRequest::newId,
+          "GET",
+          "/" + i,
+          System.nanoTime() - Duration.ofHours(1).toNanos());
     }
     slow.record(HttpServerRequest::newId, "GET", "/fast", System.nanoTime());
 

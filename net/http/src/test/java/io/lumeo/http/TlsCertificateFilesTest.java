@@ -59,7 +59,8 @@ class TlsCertificateFilesTest {
   }
 
   private static TlsCertificateFiles withKey(byte[] key) throws IOException {
-    return new TlsCertificateFiles(directory.resolve("chain"), Files.write(directory.resolve("key"), key));
+    return new TlsCertificateFiles(
+        directory.resolve("chain"), Files.write(directory.resolve("key"), key));
   }
 
   private static byte[] pem(byte[] key) {

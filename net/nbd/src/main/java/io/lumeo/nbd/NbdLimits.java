@@ -5,15 +5,15 @@ import java.time.Duration;
 /// The resource limits that protect an NBD server and its clients from any single client.
 ///
 /// @param connections the maximum connections per listening address. A further one evicts the
-///     oldest connection still in the handshake, or is closed if there is none
+///   oldest connection still in the handshake, or is closed if there is none
 /// @param connectionsPerAddress like `connections`, per IPv4 address or IPv6 /64
 /// @param handshake the timeout from connecting to selecting an export
 /// @param optionBytes the maximum option data length; longer options are skipped and rejected
 /// @param payloadBytes the maximum READ or WRITE length, advertised to clients; at least 1 MiB
 /// @param requestsPerConnection the maximum in-flight requests per connection; at the limit the
-///     server stops reading
+///   server stops reading
 /// @param bytesPerConnection the maximum buffer memory of those requests; a buffer is up to twice
-///     the size of its content. At least `payloadBytes`; one request of that size always fits
+///   the size of its content. At least `payloadBytes`; one request of that size always fits
 /// @param bytes like `bytesPerConnection`, for all connections together
 /// @param stall the timeout for a client that stops sending a payload or reading replies
 /// @param shutdown how long a closing server waits for in-flight requests

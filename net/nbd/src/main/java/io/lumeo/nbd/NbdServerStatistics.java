@@ -13,7 +13,7 @@ import java.util.Map;
 /// @param bytesInFlight the buffer memory held by requests
 /// @param bufferBytes the buffer memory held by requests and connections
 /// @param exports by name, those opened at least once and not
-///     [removed][io.lumeo.nbd.server.NbdServer#removeStatistics]
+///   [removed][io.lumeo.nbd.server.NbdServer#removeStatistics]
 public record NbdServerStatistics(
     int connections,
     long accepted,

@@ -9,10 +9,10 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -210,8 +210,8 @@ class LargeRequestsTest {
     return bytes;
   }
 
-  private static List<ReportedExtent> status(RawNbdClient client, long offset, long lengthBytes, int flags)
-      throws IOException {
+  private static List<ReportedExtent> status(
+      RawNbdClient client, long offset, long lengthBytes, int flags) throws IOException {
     client.request(NbdCommand.BLOCK_STATUS, flags, 9, offset, lengthBytes);
     var chunk = client.chunk();
     assertThat(chunk.type()).isEqualTo(NbdProtocol.CHUNK_BLOCK_STATUS);

@@ -11,8 +11,8 @@ import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.server.NativeBufferPool;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.nbd.server.NbdServerResources;
 import io.lumeo.nbd.server.NbdServerFixture;
+import io.lumeo.nbd.server.NbdServerResources;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -422,7 +422,8 @@ class NbdLimitsTest {
         .hasMessageContaining("at least 1 MiB");
     assertThatThrownBy(() -> NbdLimits.DEFAULT.withInFlight(1, 4096, 4096))
         .hasMessageContaining("payloadBytes");
-    assertThatThrownBy(() -> NbdLimits.DEFAULT.withStall(Duration.ZERO)).hasMessageContaining("stall");
+    assertThatThrownBy(() -> NbdLimits.DEFAULT.withStall(Duration.ZERO))
+        .hasMessageContaining("stall");
     assertThatThrownBy(() -> NbdLimits.DEFAULT.withHandshake(Duration.ZERO))
         .hasMessageContaining("handshake");
     assertThatThrownBy(() -> NbdLimits.DEFAULT.withShutdown(Duration.ofNanos(-1)))

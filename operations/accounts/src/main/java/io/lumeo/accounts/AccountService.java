@@ -2,9 +2,9 @@ package io.lumeo.accounts;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.http.UserRole;
-import io.lumeo.http.TokenScope;
 import io.lumeo.http.SecretGenerator;
+import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.io.IOException;
@@ -57,12 +57,14 @@ public final class AccountService {
   /// that the system property `lumeo.passwordCost` names: 4 to 31, by default 11.
   ///
   /// @throws StateException also if the property is no such number
-  public static AccountService open(StateDatabase database, InstantSource clock) throws StateException {
+  public static AccountService open(StateDatabase database, InstantSource clock)
+      throws StateException {
     return open(database, clock, PasswordHasher.cost(System.getProperty("lumeo.passwordCost")));
   }
 
   /// @param cost of hashing a password
-  static AccountService open(StateDatabase database, InstantSource clock, int cost) throws StateException {
+  static AccountService open(StateDatabase database, InstantSource clock, int cost)
+      throws StateException {
     return new AccountService(new AccountStore(database), clock, new PasswordHasher(cost));
   }
 
@@ -78,7 +80,8 @@ public final class AccountService {
   public User user(String name) throws StorageException {
     return store
         .user(name)
-        .orElseThrow(() -> new StorageException.NotFound("user '%s' does not exist".formatted(name)));
+        .orElseThrow(
+            () -> new StorageException.NotFound("user '%s' does not exist".formatted(name)));
   }
 
   /// Adds a user.
@@ -101,8 +104,7 @@ public final class AccountService {
   private static void checkName(String name) throws StorageException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
-          "invalid account name '%s': use at most 64 letters, digits and . _ @ -"
-              .formatted(name));
+          "invalid account name '%s': use at most 64 letters, digits and . _ @ -".formatted(name));
     }
   }
 
@@ -127,7 +129,8 @@ public final class AccountService {
   private static void requireOwnPassword(User user) throws StorageException {
     if (user.provider() != null) {
       throw new StorageException.Unsupported(
-          "%s has no local password and logs in through %s".formatted(user.name(), user.provider()));
+          "%s has no local password and logs in through %s"
+              .formatted(user.name(), user.provider()));
     }
   }
 
@@ -155,7 +158,8 @@ public final class AccountService {
     return verifyPassword(user, password, store.password(user), address);
   }
 
-  private boolean verifyPassword(String user, String password, Optional<String> hash, String address) {
+  private boolean verifyPassword(
+      String user, String password, Optional<String> hash, String address) {
     var rateLimitKey = rateLimitKey(user);
     if (rateLimit.beginAttempt(rateLimitKey, address, now()).isPositive()) {
       return false;
@@ -207,7 +211,8 @@ public final class AccountService {
   /// Only an authenticated user learns that it is disabled.
   private LoginResult logInIfEnabled(User user, UserRole role, Duration lifetime, Instant now) {
     return user.disabled()
-        ? new LoginResult.AccessDenied("user %s is disabled; contact an administrator".formatted(user.name()))
+        ? new LoginResult.AccessDenied(
+            "user %s is disabled; contact an administrator".formatted(user.name()))
         : createSession(user.name(), role, lifetime, now);
   }
 
@@ -220,8 +225,8 @@ public final class AccountService {
     ExternalIdentity fetch() throws IOException;
   }
 
-  /// Logs in a user authenticated by a provider. The first login creates the user; each updates
-  /// the role.
+  /// Logs in a user authenticated by a provider. The first login creates the user; each updates the
+  /// role.
   ///
   /// @param lookup not called if the address is rate-limited
   /// @param address where the attempt comes from
@@ -287,7 +292,9 @@ public final class AccountService {
       return createSession(OWNER, UserRole.ADMINISTRATOR, SESSION_LIFETIME, now);
     }
     var wait = rateLimit.beginAttempt(ANONYMOUS, address, now);
-    return wait.isPositive() ? new LoginResult.RateLimited(wait) : new LoginResult.InvalidCredentials();
+    return wait.isPositive()
+        ? new LoginResult.RateLimited(wait)
+        : new LoginResult.InvalidCredentials();
   }
 
   private LoginResult createSession(String user, UserRole role, Duration lifetime, Instant now) {
@@ -324,9 +331,13 @@ public final class AccountService {
   /// @param expiresAt the expiry time, or null for none
   /// @param createdBy the creator
   /// @throws StorageException.InvalidArgument if the name is invalid, the expiry is in the past, or
-  ///     an administrator token has scopes
+  ///   an administrator token has scopes
   public NewToken issue(
-      String name, UserRole role, List<TokenScope> scopes, @Nullable Instant expiresAt, String createdBy)
+      String name,
+      UserRole role,
+      List<TokenScope> scopes,
+      @Nullable Instant expiresAt,
+      String createdBy)
       throws StorageException {
     checkName(name);
     if (role == UserRole.ADMINISTRATOR && !scopes.isEmpty()) {
@@ -344,7 +355,14 @@ public final class AccountService {
     var hash = Sha256.hex(secret);
     var token =
         new ApiToken(
-            hash.substring(0, 12), name, role, List.copyOf(scopes), now, createdBy, expiresAt, null);
+            hash.substring(0, 12),
+            name,
+            role,
+            List.copyOf(scopes),
+            now,
+            createdBy,
+            expiresAt,
+            null);
     store.addToken(hash, token);
     return new NewToken(token, secret);
   }

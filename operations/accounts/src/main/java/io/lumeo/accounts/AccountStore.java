@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.sql.ResultSet;

@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -9,4 +9,5 @@ import org.jspecify.annotations.Nullable;
 /// @param subject the provider's permanent id for the user
 /// @param name the current user name at the provider
 /// @param role the role mapped from the user's groups, or null if none
-public record ExternalIdentity(String provider, String subject, String name, @Nullable UserRole role) {}
+public record ExternalIdentity(
+    String provider, String subject, String name, @Nullable UserRole role) {}

@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 
-/// Rate limiter for failed logins, per user and per address, over a sliding window. Kept in
-/// memory, and bounded so that an attacker cannot exhaust it.
+/// Rate limiter for failed logins, per user and per address, over a sliding window. Kept in memory,
+/// and bounded so that an attacker cannot exhaust it.
 final class LoginRateLimiter {
   static final Duration WINDOW = Duration.ofMinutes(10);
   static final int MAX_FAILURES_PER_USER = 10;
@@ -20,8 +20,8 @@ final class LoginRateLimiter {
 
   private static final int MAX_ENTRIES = 10_000;
 
-  /// Recent successful logins, as `user … at …`. Guessing from elsewhere does not lock the user
-  /// out at these addresses.
+  /// Recent successful logins, as `user … at …`. Guessing from elsewhere does not lock the user out
+  /// at these addresses.
   private final LinkedHashSet<String> known = new LinkedHashSet<>();
 
   /// The instants of the latest failures, by `user …` or `address …`, the oldest key first.
@@ -43,7 +43,8 @@ final class LoginRateLimiter {
     return wait.isNegative() ? Duration.ZERO : wait;
   }
 
-  /// Counts an attempt as failed in advance, as many may come at once; [#recordSuccess] reverts that.
+  /// Counts an attempt as failed in advance, as many may come at once; [#recordSuccess] reverts
+  /// that.
   ///
   /// @return how long to wait; zero if the attempt may proceed
   synchronized Duration beginAttempt(String user, String address, Instant now) {

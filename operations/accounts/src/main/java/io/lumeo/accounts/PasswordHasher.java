@@ -63,7 +63,8 @@ final class PasswordHasher {
   /// reveal which users exist.
   synchronized boolean matches(String password, @Nullable String hash) {
     var stored = hash == null ? dummyHash : hash;
-    var isCorrect = !password.isEmpty() && onPlatformThread(() -> verifyWithPadding(password, stored));
+    var isCorrect =
+        !password.isEmpty() && onPlatformThread(() -> verifyWithPadding(password, stored));
     return isCorrect && hash != null;
   }
 

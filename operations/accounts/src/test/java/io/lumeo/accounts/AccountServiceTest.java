@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.CallerIdentity;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.TokenScope;
+import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
@@ -64,9 +64,12 @@ class AccountServiceTest {
   void aUserLogsInWithTheRightPasswordOnly() throws Exception {
     accounts.addUser("ada", UserRole.OPERATOR, PASSWORD);
 
-    assertThat(accounts.logIn("ada", "correct horse", "10.0.0.1")).isEqualTo(new LoginResult.InvalidCredentials());
-    assertThat(accounts.logIn("ada", "", "10.0.0.1")).isEqualTo(new LoginResult.InvalidCredentials());
-    assertThat(accounts.logIn("bob", PASSWORD, "10.0.0.1")).isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("ada", "correct horse", "10.0.0.1"))
+        .isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("ada", "", "10.0.0.1"))
+        .isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("bob", PASSWORD, "10.0.0.1"))
+        .isEqualTo(new LoginResult.InvalidCredentials());
     var done = logIn("ada", PASSWORD);
     assertThat(done.session().role()).isEqualTo(UserRole.OPERATOR);
     assertThat(accounts.session(done.secret())).hasValue(done.session());
@@ -104,7 +107,8 @@ class AccountServiceTest {
 
     accounts.changeUser("ada", null, "another " + PASSWORD);
     assertThat(accounts.session(session.secret())).as("of the old password").isEmpty();
-    assertThat(accounts.logIn("ada", PASSWORD, "a")).isInstanceOf(LoginResult.InvalidCredentials.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "a"))
+        .isInstanceOf(LoginResult.InvalidCredentials.class);
 
     var latest = logIn("ada", "another " + PASSWORD);
     accounts.removeUser("ada");
@@ -129,7 +133,8 @@ class AccountServiceTest {
             },
             CHEAP);
 
-    assertThat(meanwhile.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LoginResult.InvalidCredentials.class);
+    assertThat(meanwhile.logIn("ada", PASSWORD, "10.0.0.1"))
+        .isInstanceOf(LoginResult.InvalidCredentials.class);
     assertThat(looks).hasValueGreaterThan(1);
     assertThat(
             database.<Integer>read(handle ->
@@ -160,12 +165,14 @@ class AccountServiceTest {
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99"))
         .isEqualTo(new LoginResult.RateLimited(Duration.ofSeconds(590)));
     now = now.plusSeconds(590);
-    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99")).isInstanceOf(LoginResult.Success.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99"))
+        .isInstanceOf(LoginResult.Success.class);
 
     for (int i = 0; i < LoginRateLimiter.MAX_FAILURES_PER_ADDRESS; i++) {
       accounts.logIn("user" + i, "guess", "10.0.0.1");
     }
-    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LoginResult.RateLimited.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1"))
+        .isInstanceOf(LoginResult.RateLimited.class);
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.2")).isInstanceOf(LoginResult.Success.class);
 
     for (int i = 0; i < LoginRateLimiter.MAX_FAILURES_PER_ADDRESS; i++) {
@@ -174,7 +181,8 @@ class AccountServiceTest {
     assertThat(accounts.logIn("ada", PASSWORD, "2001:db8:0:1:ffff::1"))
         .as("of the same network")
         .isInstanceOf(LoginResult.RateLimited.class);
-    assertThat(accounts.logIn("ada", PASSWORD, "2001:db8:0:2::1")).isInstanceOf(LoginResult.Success.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "2001:db8:0:2::1"))
+        .isInstanceOf(LoginResult.Success.class);
   }
 
   /// Else anybody could keep an administrator out.
@@ -186,12 +194,14 @@ class AccountServiceTest {
       accounts.logIn("ada", "guess", "192.0.2." + i);
     }
 
-    assertThat(accounts.logIn("ada", PASSWORD, "192.0.2.99")).isInstanceOf(LoginResult.RateLimited.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "192.0.2.99"))
+        .isInstanceOf(LoginResult.RateLimited.class);
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LoginResult.Success.class);
     for (int i = 0; i < LoginRateLimiter.MAX_FAILURES_PER_USER; i++) {
       accounts.logIn("ada", "guess", "10.0.0.1");
     }
-    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LoginResult.RateLimited.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1"))
+        .isInstanceOf(LoginResult.RateLimited.class);
   }
 
   /// All are counted before the first of them is looked at.
@@ -208,7 +218,8 @@ class AccountServiceTest {
         assertThat(attempt.get()).isNotInstanceOf(LoginResult.Success.class);
       }
     }
-    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99")).isInstanceOf(LoginResult.RateLimited.class);
+    assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99"))
+        .isInstanceOf(LoginResult.RateLimited.class);
   }
 
   @Test
@@ -218,7 +229,8 @@ class AccountServiceTest {
 
     var done = (LoginResult.Success) accounts.logIn(link, "10.0.0.1");
     assertThat(done.session().user()).isEqualTo("owner");
-    assertThat(accounts.session(done.secret()).orElseThrow().role()).isEqualTo(UserRole.ADMINISTRATOR);
+    assertThat(accounts.session(done.secret()).orElseThrow().role())
+        .isEqualTo(UserRole.ADMINISTRATOR);
     assertThat(accounts.logIn(link, "10.0.0.1")).isInstanceOf(LoginResult.InvalidCredentials.class);
     now = now.plus(AccountService.LINK_LIFETIME);
     assertThat(accounts.logIn(late, "10.0.0.1")).isInstanceOf(LoginResult.InvalidCredentials.class);
@@ -250,7 +262,9 @@ class AccountServiceTest {
 
     var known = accounts.token(issued.secret()).orElseThrow();
     assertThat(known.scopes()).isEqualTo(scopes);
-    var caller = new CallerIdentity("backup", known.role(), CallerIdentity.AuthMethod.TOKEN, "10.0.0.1", known.scopes());
+    var caller =
+        new CallerIdentity(
+            "backup", known.role(), CallerIdentity.AuthMethod.TOKEN, "10.0.0.1", known.scopes());
     assertThat(caller.canAccess(List.of("metrics"))).isTrue();
     assertThat(caller.canAccess(List.of("systems", "db1", "volumes", "vg0/home", "trim"))).isTrue();
     assertThat(caller.canAccess(List.of("systems", "db1", "volumes"))).isFalse();
@@ -266,7 +280,8 @@ class AccountServiceTest {
   @ValueSource(
       strings = {"", "/", "/volumes", "volumes/", "a//b", "a b", "a\nb", "a?b", "%zz", "%2"})
   void rejectsInvalidScopes(String text) {
-    assertThatThrownBy(() -> TokenScope.of(text)).isInstanceOf(StorageException.InvalidArgument.class);
+    assertThatThrownBy(() -> TokenScope.of(text))
+        .isInstanceOf(StorageException.InvalidArgument.class);
     assertThatThrownBy(() -> TokenScope.of("a/".repeat(50_000) + "a"))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }

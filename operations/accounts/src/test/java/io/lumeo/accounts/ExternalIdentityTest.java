@@ -42,7 +42,8 @@ class ExternalIdentityTest {
     database.close();
   }
 
-  private LoginResult logIn(String subject, String name, @Nullable UserRole role) throws IOException {
+  private LoginResult logIn(String subject, String name, @Nullable UserRole role)
+      throws IOException {
     return accounts.logIn(() -> new ExternalIdentity(PROVIDER, subject, name, role), "10.0.0.1");
   }
 
@@ -104,7 +105,8 @@ class ExternalIdentityTest {
   void aNameThatWouldMisleadIsMadeHarmless() throws Exception {
     assertThat(enter("1", "<Ada Lovelace>", UserRole.VIEWER).session().user())
         .isEqualTo("Ada-Lovelace-");
-    assertThat(enter("2", "-".repeat(9), UserRole.VIEWER).session().user()).matches("user-[0-9a-f]{8}");
+    assertThat(enter("2", "-".repeat(9), UserRole.VIEWER).session().user())
+        .matches("user-[0-9a-f]{8}");
     assertThat(enter("3", "x".repeat(99), UserRole.VIEWER).session().user()).hasSize(64);
   }
 
@@ -120,7 +122,8 @@ class ExternalIdentityTest {
         .hasMessageContaining("its groups at " + PROVIDER);
     assertThat(accounts.changeUser("ada", UserRole.VIEWER, null).role()).isEqualTo(UserRole.VIEWER);
     assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LoginResult.InvalidCredentials());
-    assertThat(accounts.logIn("ada", PASSWORD, "a")).isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("ada", PASSWORD, "a"))
+        .isEqualTo(new LoginResult.InvalidCredentials());
   }
 
   @Test
@@ -136,7 +139,8 @@ class ExternalIdentityTest {
     assertThat(accounts.session(bob)).isEmpty();
     assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("ada is disabled");
     assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is disabled");
-    assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LoginResult.InvalidCredentials());
+    assertThat(accounts.logIn("bob", "a guess, no more", "a"))
+        .isEqualTo(new LoginResult.InvalidCredentials());
     accounts.disableUser("ada", false);
     assertThat(logIn("7", "ada", UserRole.VIEWER)).isInstanceOf(LoginResult.Success.class);
   }
@@ -165,7 +169,11 @@ class ExternalIdentityTest {
   void theHighestRoleOfAllGroupsHolds() {
     var roles =
         new GroupRoleMapping(
-            Map.of(UserRole.ADMINISTRATOR, List.of("heads"), UserRole.VIEWER, List.of("staff", "guests")));
+            Map.of(
+                UserRole.ADMINISTRATOR,
+                List.of("heads"),
+                UserRole.VIEWER,
+                List.of("staff", "guests")));
 
     assertThat(roles.highestRole(List.of("staff", "heads"))).contains(UserRole.ADMINISTRATOR);
     assertThat(roles.highestRole(List.of("cooks", "guests"))).contains(UserRole.VIEWER);

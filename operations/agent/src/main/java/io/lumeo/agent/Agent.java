@@ -10,14 +10,14 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.SecretRedactor;
 import io.lumeo.audit.AuditSpaceReserve;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationLoader;
-import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigError;
@@ -169,7 +169,8 @@ public final class Agent implements AutoCloseable {
     var configuration =
         switch (reader.read(directory.read())) {
           case ConfigParseResult.Valid(var valid) -> valid.withFile(file);
-          case ConfigParseResult.Invalid(var errors) -> throw new AgentStartupException(lines(errors));
+          case ConfigParseResult.Invalid(var errors) ->
+              throw new AgentStartupException(lines(errors));
         };
     reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
@@ -230,11 +231,16 @@ public final class Agent implements AutoCloseable {
   /// @throws IOException if the start or stop cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
   public void run(SystemdNotifier supervisor) throws IOException, InterruptedException {
-    recordEvent("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
+    recordEvent(
+        "agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
     var jobs = new LoopGroup();
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
     for (var job : monitoring.jobs()) {
-      jobs.add(job.name(), AUDIT_LOG, HEARTBEAT_TIMEOUT, () -> job.perform(dependencies.time().instant()));
+      jobs.add(
+          job.name(),
+          AUDIT_LOG,
+          HEARTBEAT_TIMEOUT,
+          () -> job.perform(dependencies.time().instant()));
     }
     try {
       openHosts(configuration());
@@ -266,7 +272,8 @@ public final class Agent implements AutoCloseable {
   }
 
   /// A hung loop means an unmanaged host or unsent alerts, and only a restart helps.
-  private void feedWatchdog(SystemdNotifier supervisor, LoopGroup jobs) throws InterruptedException {
+  private void feedWatchdog(SystemdNotifier supervisor, LoopGroup jobs)
+      throws InterruptedException {
     var hanging =
         Stream.concat(groups.entrySet().stream(), Stream.of(Map.entry("duties", jobs)))
             .filter(group -> !group.getValue().isAlive())
@@ -333,7 +340,8 @@ public final class Agent implements AutoCloseable {
               state.problems().clear(name, ProblemCode.AUDIT_LOG_BROKEN, record);
             }
           };
-      loops.add(new WorkLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
+      loops.add(
+          new WorkLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
       return loops.getLast();
     }
 
@@ -402,7 +410,8 @@ public final class Agent implements AutoCloseable {
   /// A configured host, also before its first poll. Nothing is asked of it.
   ManagedHost setup(HostSettings settings) {
     return opened.computeIfAbsent(
-        settings, _ -> installation.scope(dependencies.hosts().open(settings, configuration().state())));
+        settings,
+        _ -> installation.scope(dependencies.hosts().open(settings, configuration().state())));
   }
 
   private LoopGroup group(ManagedHost host) {
@@ -423,7 +432,11 @@ public final class Agent implements AutoCloseable {
               return next;
             };
     group.add(name, AUDIT_LOG + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
-    group.add(name, AUDIT_LOG + " of maintenance", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
+    group.add(
+        name,
+        AUDIT_LOG + " of maintenance",
+        LONG_HEARTBEAT_TIMEOUT,
+        thenPoll.apply(work::maintain));
     group.add(name, AUDIT_LOG + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
     return group;
   }

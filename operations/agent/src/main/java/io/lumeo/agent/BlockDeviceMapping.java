@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.StorageSystemException;
 import java.util.Map;
 

@@ -35,8 +35,8 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// @param isReloadSignal whether a SIGHUP requests a reload; the process handles the others
   /// @throws AgentStartupException if the configuration is invalid; lists all errors
   /// @throws IOException if the agent's files cannot be opened
-  public static EmbeddedAgent open(Path file, Agent.Dependencies parts, BooleanSupplier isReloadSignal)
-      throws IOException {
+  public static EmbeddedAgent open(
+      Path file, Agent.Dependencies parts, BooleanSupplier isReloadSignal) throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
     var reloads = new PendingReload();

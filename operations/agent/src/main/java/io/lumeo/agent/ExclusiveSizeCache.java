@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 /// minutes, so listings show the cached values. It is one file per pool in the state directory, so
 /// that a listing need not open the database.
 ///
-/// @param oldestFirstBytes see [SnapshotSpace#oldestFirstBytes]; only the agent computes them, for forecasts
+/// @param oldestFirstBytes see [SnapshotSpace#oldestFirstBytes]; only the agent computes them, for
+///   forecasts
 public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> oldestFirstBytes) {
   private static final long MAX_FILE_BYTES = 64 << 20;
 
@@ -50,8 +51,10 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
   public static ExclusiveSizeCache read(Path state, String pool) {
     var file = file(state, pool);
     try {
-      if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Files.size(file) <= MAX_FILE_BYTES) {
-        return JsonRecordMapper.fromStoredTree(Json.read(Files.readAllBytes(file)), ExclusiveSizeCache.class);
+      if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+          && Files.size(file) <= MAX_FILE_BYTES) {
+        return JsonRecordMapper.fromStoredTree(
+            Json.read(Files.readAllBytes(file)), ExclusiveSizeCache.class);
       }
     } catch (IOException _) {
       // It is a cache: what cannot be read is shown as not counted, and the next count replaces it.

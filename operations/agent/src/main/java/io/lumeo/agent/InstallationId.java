@@ -28,7 +28,8 @@ public record InstallationId(String id) {
   /// Reads the id from a state, creating one if there is none.
   ///
   /// @throws StateException if a newer program wrote the state
-  public static InstallationId open(StateDatabase database, RandomGenerator random) throws StateException {
+  public static InstallationId open(StateDatabase database, RandomGenerator random)
+      throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return database.write(handle ->
         idIn(handle)

@@ -3,10 +3,10 @@ package io.lumeo.agent;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -45,7 +45,8 @@ final class InstallationScopedSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     var diagnosis = system.diagnose(advisors);
     return new HealthCheckResult(
         scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
@@ -54,7 +55,8 @@ final class InstallationScopedSystem extends ForwardingStorageSystem {
   private Inventory scoped(Inventory all) {
     isShared =
         all.volumes().stream()
-            .anyMatch(volume -> VolumeTags.foreignInstallation(installation.id(), volume.tags()).isPresent());
+            .anyMatch(volume ->
+                VolumeTags.foreignInstallation(installation.id(), volume.tags()).isPresent());
     return new Inventory(
         all.system(),
         all.takenAt(),

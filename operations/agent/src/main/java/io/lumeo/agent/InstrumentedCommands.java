@@ -1,12 +1,12 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.WatchdogHeartbeat;
 import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.process.WatchdogHeartbeat;
 import io.lumeo.audit.ExecutedCommand;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +91,8 @@ public final class InstrumentedCommands implements CommandRunner {
   }
 
   @Override
-  public CommandRunner prefetch(List<HostCommand> queries) throws HostCommandException, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> queries)
+      throws HostCommandException, InterruptedException {
     var prefetch = PREFETCH.orElse(new Prefetch(List.of()));
     var all = Stream.concat(queries.stream(), prefetch.wanted.stream()).map(this::timed).toList();
     WatchdogHeartbeat.beginCommand(
@@ -127,6 +128,8 @@ public final class InstrumentedCommands implements CommandRunner {
   }
 
   private HostCommand timed(HostCommand command) {
-    return command.timeout().equals(HostCommand.DEFAULT_TIMEOUT) ? command.withTimeout(deadline) : command;
+    return command.timeout().equals(HostCommand.DEFAULT_TIMEOUT)
+        ? command.withTimeout(deadline)
+        : command;
   }
 }

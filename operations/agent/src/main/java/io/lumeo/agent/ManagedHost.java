@@ -51,6 +51,7 @@ public record ManagedHost(
   }
 
   private RemedyAdvisor advisor(Inventory inventory, RemedyTarget target) {
-    return new RemedyAdvisor(inventory, system::preview, target.options()).withShell(target.shell());
+    return new RemedyAdvisor(inventory, system::preview, target.options())
+        .withShell(target.shell());
   }
 }

@@ -5,8 +5,8 @@ import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.policies.JobSchedule;
+import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -113,10 +113,13 @@ public record RunContext(
   /// Begins the run of a task that is due, at most once: its start is stored first.
   ///
   /// @throws IOException if a skipped run cannot be recorded; nothing is begun then
-  public DueRun beginDue(RecurringTask task, String actor, JobSchedule timetable) throws IOException {
+  public DueRun beginDue(RecurringTask task, String actor, JobSchedule timetable)
+      throws IOException {
     var now = now();
     var handled = history().handledUpTo(task, name(), now);
-    var plan = ScheduledRunPlanner.plan(timetable, handled, at -> history().isBegun(task, name(), at), now);
+    var plan =
+        ScheduledRunPlanner.plan(
+            timetable, handled, at -> history().isBegun(task, name(), at), now);
     var verb = task.kind().name().toLowerCase(Locale.ROOT) + ".skip";
     for (var skip : plan.skips()) {
       var intent = new AuditIntent(actor, "schedule", verb, name(), List.of());

@@ -155,7 +155,11 @@ public final class RunHistory {
   }
 
   /// Marks the schedule as handled up to `handledUpTo`, and counts the skipped runs.
-  public void markHandled(RecurringTask task, String host, Instant handledUpTo, List<SchedulingDecision.SkippedRuns> skips) {
+  public void markHandled(
+      RecurringTask task,
+      String host,
+      Instant handledUpTo,
+      List<SchedulingDecision.SkippedRuns> skips) {
     var skipped = skips.stream().mapToInt(SchedulingDecision.SkippedRuns::count).sum();
     database.write(handle -> handled(handle, task, host, handledUpTo, skipped));
   }
@@ -204,7 +208,8 @@ public final class RunHistory {
     });
   }
 
-  private static int count(Handle handle, RecurringTask task, String host, RunRecord.Result result) {
+  private static int count(
+      Handle handle, RecurringTask task, String host, RunRecord.Result result) {
     return handle.execute(
         "INSERT INTO run_count VALUES (?, ?, ?, 1)"
             + " ON CONFLICT (task, host, result) DO UPDATE SET runs = run_count.runs + 1",
@@ -272,7 +277,8 @@ public final class RunHistory {
     return number("run_task", "skipped", task, host).orElse(0L);
   }
 
-  private Optional<RunRecord> newest(String condition, RecurringTask task, String host, Object value) {
+  private Optional<RunRecord> newest(
+      String condition, RecurringTask task, String host, Object value) {
     var clause =
         "task = ? AND host = ? AND %s ORDER BY scheduled DESC LIMIT 1".formatted(condition);
     return select(clause, task.toString(), host, value).stream().findFirst();

@@ -1,10 +1,10 @@
 package io.lumeo.agent;
 
 import io.lumeo.common.Sha256;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.state.StateDatabase;
@@ -65,7 +65,8 @@ public final class StateArchive {
   /// @param main the configuration's main file
   /// @param secrets reads the password of a database
   /// @throws IOException if something cannot be read or written; `target` is not there then
-  public static Summary backUp(Path main, Configuration configuration, SecretReader secrets, Path target)
+  public static Summary backUp(
+      Path main, Configuration configuration, SecretReader secrets, Path target)
       throws IOException {
     var directory = target.toAbsolutePath().getParent();
     Files.createFile(
@@ -99,7 +100,9 @@ public final class StateArchive {
         archive.putNextEntry(new ZipEntry(CHECKSUMS));
         for (var checksum : checksums.entrySet()) {
           archive.write(
-              "%s  %s\n".formatted(checksum.getValue(), checksum.getKey()).getBytes(StandardCharsets.UTF_8));
+              "%s  %s\n"
+                  .formatted(checksum.getValue(), checksum.getKey())
+                  .getBytes(StandardCharsets.UTF_8));
         }
         archive.closeEntry();
       }
@@ -136,7 +139,10 @@ public final class StateArchive {
   /// @param configuration what its configuration says: where the rest goes
   /// @param sources its configuration's files, if they are to be brought back
   public record VerifiedArchive(
-      Path archive, Configuration configuration, List<ConfigFileText> sources, List<String> entries) {
+      Path archive,
+      Configuration configuration,
+      List<ConfigFileText> sources,
+      List<String> entries) {
 
     /// Returns a copy without the archived configuration; `other` determines the restore locations.
     public VerifiedArchive into(Configuration other) {
@@ -179,8 +185,7 @@ public final class StateArchive {
       return new VerifiedArchive(
           archive, read(archive, sources), List.copyOf(sources), List.copyOf(checksums.keySet()));
     } catch (ZipException e) {
-      throw new IOException(
-          "%s is not a state archive: %s".formatted(archive, e.getMessage()), e);
+      throw new IOException("%s is not a state archive: %s".formatted(archive, e.getMessage()), e);
     }
   }
 
@@ -234,8 +239,8 @@ public final class StateArchive {
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateException if an agent or a server runs on the state
   /// @throws IOException if a file cannot be read or written
-  public static Summary restore(VerifiedArchive checked, Path main, SecretReader secrets, Instant now)
-      throws IOException {
+  public static Summary restore(
+      VerifiedArchive checked, Path main, SecretReader secrets, Instant now) throws IOException {
     var configuration = checked.configuration();
     var suffix = ".replaced-" + STAMP.format(now);
     var aside = new ArrayList<Path>();
@@ -273,8 +278,8 @@ public final class StateArchive {
     return new Summary(checked.archive(), checked.entries().size(), bytes, List.copyOf(aside));
   }
 
-  private static void restoreDatabase(StateLocation state, Path copy, String suffix, List<Path> aside)
-      throws IOException {
+  private static void restoreDatabase(
+      StateLocation state, Path copy, String suffix, List<Path> aside) throws IOException {
     var old = copy.resolveSibling(STATE + suffix);
     try {
       if (StateDatabase.restore(state, copy, old)) {

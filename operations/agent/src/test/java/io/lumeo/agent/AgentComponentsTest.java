@@ -9,9 +9,9 @@ import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.PendingReload;
 import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -134,7 +134,8 @@ class AgentComponentsTest {
     waiting.join();
     assertThat(woken).isTrue();
     assertThat(TimeSource.system().nanos()).isLessThanOrEqualTo(TimeSource.system().nanos());
-    assertThat(TimeSource.system().instant()).isAfter(AgentFixture.START.minus(Duration.ofDays(365)));
+    assertThat(TimeSource.system().instant())
+        .isAfter(AgentFixture.START.minus(Duration.ofDays(365)));
   }
 
   @Test
@@ -203,9 +204,12 @@ class AgentComponentsTest {
   void actionResultDescribesItself() {
     assertThat(done(PlanOutcome.Result.DONE, List.of("a", "b")).message()).isEqualTo("a; b");
     assertThat(done(PlanOutcome.Result.DONE, List.of()).message()).isEqualTo("done");
-    assertThat(done(PlanOutcome.Result.UNCHANGED, List.of()).message()).isEqualTo("no change was needed");
-    assertThat(done(PlanOutcome.Result.DELAYED, List.of()).message()).isEqualTo("it will be done later");
-    assertThat(done(PlanOutcome.Result.UNDONE, List.of()).message()).isEqualTo("the plan was rolled back");
+    assertThat(done(PlanOutcome.Result.UNCHANGED, List.of()).message())
+        .isEqualTo("no change was needed");
+    assertThat(done(PlanOutcome.Result.DELAYED, List.of()).message())
+        .isEqualTo("it will be done later");
+    assertThat(done(PlanOutcome.Result.UNDONE, List.of()).message())
+        .isEqualTo("the plan was rolled back");
     assertThat(done(PlanOutcome.Result.UNDONE, List.of()).isSuccess()).isFalse();
     assertThat(done(PlanOutcome.Result.DELAYED, List.of()).isSuccess()).isTrue();
   }

@@ -2,17 +2,17 @@ package io.lumeo.agent;
 
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigFileText;
@@ -87,7 +87,8 @@ public final class AgentFixture implements AutoCloseable {
 
   /// What a whole configuration says.
   static Configuration read(String text) {
-    return switch (new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", text)))) {
+    return switch (new ConfigurationReader()
+        .read(List.of(new ConfigFileText("lumeo.yaml", text)))) {
       case ConfigParseResult.Valid(var valid) -> valid;
       case ConfigParseResult.Invalid(var errors) ->
           throw new AssertionError("the test's configuration is not right: " + errors);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.audit.AuditIndex;
@@ -22,8 +22,8 @@ import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
@@ -250,13 +250,21 @@ class AgentTest {
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(2));
-          return agent.state().runs().firstSeen(RecurringTask.snapshot("nightly"), "one").isPresent();
+          return agent
+              .state()
+              .runs()
+              .firstSeen(RecurringTask.snapshot("nightly"), "one")
+              .isPresent();
         });
     var began = time.instant();
     await()
         .until(() -> {
           time.pass(Duration.ofMinutes(30));
-          return agent.state().runs().lastSuccess(RecurringTask.snapshot("nightly"), "one").isPresent();
+          return agent
+              .state()
+              .runs()
+              .lastSuccess(RecurringTask.snapshot("nightly"), "one")
+              .isPresent();
         });
 
     assertThat(time.instant()).isAfter(began);
@@ -519,7 +527,11 @@ class AgentTest {
     await()
         .until(() -> {
           time.pass(Duration.ofSeconds(2));
-          return agent.state().runs().firstSeen(RecurringTask.snapshot("nightly"), "one").isPresent();
+          return agent
+              .state()
+              .runs()
+              .firstSeen(RecurringTask.snapshot("nightly"), "one")
+              .isPresent();
         });
     fill("ledger_open");
     await()

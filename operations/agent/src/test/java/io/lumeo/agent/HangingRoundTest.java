@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.StorageSystemException;
@@ -40,7 +40,8 @@ class HangingRoundTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       if (command.arguments().contains("lvcreate") && hangs.getCount() > 0) {
         hangs.countDown();
         new CountDownLatch(1).await();

@@ -2,10 +2,10 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +23,8 @@ class HostWorkerTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       arguments.addAll(command.arguments());
       return real.run(command);
     }
@@ -35,7 +36,9 @@ class HostWorkerTest {
     var arguments = new ArrayList<String>();
     try (var place = new AgentFixture(directory)) {
       place.configure("policies: []");
-      var work = new HostWorkerHarness(place, new Recording(host, arguments), directory, new Random(1)).work;
+      var work =
+          new HostWorkerHarness(place, new Recording(host, arguments), directory, new Random(1))
+              .work;
       work.monitor();
       arguments.clear();
       work.monitor();

@@ -2,10 +2,10 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +54,8 @@ class InspectionCleanupTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       isLost = isLost || (isWeak && command.arguments().contains("lvremove"));
       if (isLost) {
         throw new HostCommandException.Unreachable("the connection is lost");

@@ -3,10 +3,10 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,7 +64,8 @@ class LongCommandsTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       if (command.program().equals(program)) {
         meanwhile.during(command);
       }
@@ -128,7 +129,8 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(10));
 
-    assertThat(place.runs().last(RecurringTask.trim("often"), "host").orElseThrow().succeeded()).isFalse();
+    assertThat(place.runs().last(RecurringTask.trim("often"), "host").orElseThrow().succeeded())
+        .isFalse();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
     assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);

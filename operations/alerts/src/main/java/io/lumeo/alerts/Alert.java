@@ -153,7 +153,8 @@ public record Alert(
   }
 
   Alert withRemedies(String newTerm, List<Remedy> remedies) {
-    return JsonRecordMapper.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
+    return JsonRecordMapper.with(
+        this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
   }
 
   Alert withObject(String name) {
@@ -185,6 +186,7 @@ public record Alert(
       Instant changed,
       List<Instant> recent,
       @Nullable Announcement announcement) {
-    return new Alert(rule, problem, term, value, step, rising, falling, changed, recent, announcement);
+    return new Alert(
+        rule, problem, term, value, step, rising, falling, changed, recent, announcement);
   }
 }

@@ -4,11 +4,11 @@ import io.lumeo.alerts.AlertStore.OutboxEntry;
 import io.lumeo.alerts.AlertStore.OutgoingMessage;
 import io.lumeo.alerts.channel.AddressFilter;
 import io.lumeo.alerts.channel.AlertJson;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.alerts.channel.DeliveryException;
 import io.lumeo.alerts.channel.HeartbeatPing;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.WebhookSender;
 import io.lumeo.alerts.metrics.Metric;
@@ -38,8 +38,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The alerting service: evaluates observations, stores alerts in the state file and delivers
-/// notifications. The caller supplies the time: it calls [#evaluate] at each poll, and [#deliver] when
-/// that says so.
+/// notifications. The caller supplies the time: it calls [#evaluate] at each poll, and [#deliver]
+/// when that says so.
 ///
 /// Delivery is at least once, across crashes, in order per channel, until the retries are used up;
 /// every attempt is reported. Safe for use by several threads.
@@ -89,7 +89,8 @@ public final class AlertEngine {
   ///
   /// @param log receives each delivery attempt
   /// @throws StateException if a newer version wrote the state file
-  public AlertEngine(StateDatabase database, Config setup, ChannelContext context, Consumer<DeliveryAttempt> log)
+  public AlertEngine(
+      StateDatabase database, Config setup, ChannelContext context, Consumer<DeliveryAttempt> log)
       throws StateException {
     this.store = AlertStore.open(database);
     this.cache = new AlertCache(store);
@@ -108,7 +109,8 @@ public final class AlertEngine {
   /// Evaluates once, and stores the alerts and their notifications.
   ///
   /// @param advisors by the name of a host; none for one that does not answer
-  public void evaluate(List<MetricSample> observations, Function<String, Optional<RemedyAdvisor>> advisors) {
+  public void evaluate(
+      List<MetricSample> observations, Function<String, Optional<RemedyAdvisor>> advisors) {
     evaluationLock.lock();
     try {
       var now = clock.instant();
@@ -139,7 +141,8 @@ public final class AlertEngine {
   }
 
   /// For each wanted channel, the part of a message that is routed to it.
-  private static List<OutgoingMessage> posts(AlertMessage message, Config current, Predicate<NotificationChannel> wanted) {
+  private static List<OutgoingMessage> posts(
+      AlertMessage message, Config current, Predicate<NotificationChannel> wanted) {
     var routes = current.settings().routes();
     var posts = new ArrayList<OutgoingMessage>();
     for (var channel : current.channels()) {
@@ -169,7 +172,8 @@ public final class AlertEngine {
                     .noneMatch(silence -> silence.covers(notice.alert(), notice.severity(), now)))
             .toList();
     var id = "%d-%s".formatted(now.toEpochMilli(), events.getFirst().alert().fingerprint());
-    posts(new AlertMessage(id, now, notices), setup, _ -> true).forEach(post -> cache.put(post, now));
+    posts(new AlertMessage(id, now, notices), setup, _ -> true)
+        .forEach(post -> cache.put(post, now));
   }
 
   /// Queues a heartbeat, if the policy has a ping URL.
@@ -209,7 +213,11 @@ public final class AlertEngine {
 
   private void deliver(OutboxEntry entry) {
     var receiver = entry.receiver();
-    int retries = setup.channel(receiver).map(NotificationChannel::retries).orElse(NotificationChannel.DEFAULT_RETRIES);
+    int retries =
+        setup
+            .channel(receiver)
+            .map(NotificationChannel::retries)
+            .orElse(NotificationChannel.DEFAULT_RETRIES);
     var delivery =
         DeliveryAttempt.attempt(
             receiver,
@@ -252,7 +260,8 @@ public final class AlertEngine {
     if (address == null) {
       throw DeliveryException.permanent("the policy no longer has a ping URL");
     }
-    var kind = HeartbeatPing.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
+    var kind =
+        HeartbeatPing.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
     PINGER.ping(context.address("of policy " + policy, address), kind, entry.body());
   }
 
@@ -263,7 +272,8 @@ public final class AlertEngine {
 
   /// The alerts with their display details, firing ones first.
   public List<AlertDetails> details() {
-    return AlertEvaluator.known(cache.state(), store.withSilences(setup.settings()), clock.instant());
+    return AlertEvaluator.known(
+        cache.state(), store.withSilences(setup.settings()), clock.instant());
   }
 
   /// The status of everything, as of the last evaluation.

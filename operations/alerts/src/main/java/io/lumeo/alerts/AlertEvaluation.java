@@ -7,7 +7,8 @@ import java.util.Optional;
 ///
 /// @param message the message to send now, if any
 /// @param firing all firing, unsilenced alerts, whether already notified or not
-public record AlertEvaluation(AlertState state, Optional<AlertMessage> message, List<AlertNotification> firing) {
+public record AlertEvaluation(
+    AlertState state, Optional<AlertMessage> message, List<AlertNotification> firing) {
 
   public AlertEvaluation {
     firing = List.copyOf(firing);

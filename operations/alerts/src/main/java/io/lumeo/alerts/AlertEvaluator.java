@@ -93,7 +93,9 @@ public final class AlertEvaluator {
     var alerts =
         evaluator
             .evaluate(
-                AlertState.empty(), observations, new RemedyPlanner(_ -> Optional.of(advisor), rules))
+                AlertState.empty(),
+                observations,
+                new RemedyPlanner(_ -> Optional.of(advisor), rules))
             .state()
             .alerts();
     var leading = Set.copyOf(evaluator.leading(alerts));
@@ -117,7 +119,8 @@ public final class AlertEvaluator {
     return leading(alerts).stream()
         .map(this::known)
         .sorted(
-            Comparator.comparing((AlertDetails known) -> known.alert().phase() != Alert.Phase.FIRING)
+            Comparator.comparing(
+                    (AlertDetails known) -> known.alert().phase() != Alert.Phase.FIRING)
                 .thenComparing(AlertDetails::severity, Comparator.reverseOrder())
                 .thenComparing(AlertDetails::since, Comparator.reverseOrder()))
         .toList();
@@ -156,7 +159,8 @@ public final class AlertEvaluator {
         : Optional.empty();
   }
 
-  private AlertEvaluation evaluate(AlertState previous, List<MetricSample> all, RemedyPlanner remedies) {
+  private AlertEvaluation evaluate(
+      AlertState previous, List<MetricSample> all, RemedyPlanner remedies) {
     var observations = all.stream().collect(Collectors.groupingBy(MetricSample::metric));
     var seen = read(observations);
     var unknown = unknown(observations);
@@ -182,13 +186,17 @@ public final class AlertEvaluator {
     var message = message(alerts, previous.messagedAt());
     var notified = message.map(AlertMessage::notices).orElse(List.of());
     var remembered =
-        alerts.stream().map(alert -> markNotified(alert, notified)).filter(this::shouldRetain).toList();
+        alerts.stream()
+            .map(alert -> markNotified(alert, notified))
+            .filter(this::shouldRetain)
+            .toList();
     var state = new AlertState(remembered, message.isPresent() ? now : previous.messagedAt());
     return new AlertEvaluation(state, message, firing(remembered));
   }
 
   /// An alert outlasts its fix for a while, and the fix must not be applied twice.
-  private static List<Remedy> advice(Alert alert, @Nullable RuleSample seen, RemedyPlanner remedies) {
+  private static List<Remedy> advice(
+      Alert alert, @Nullable RuleSample seen, RemedyPlanner remedies) {
     if (seen == null || seen.rule().reached(alert.labels(), alert.value(), alert.level()) < 0) {
       return List.of();
     }
@@ -211,7 +219,9 @@ public final class AlertEvaluator {
             || !ruledOut.contains(
                 Arrays.asList(rule.name(), reading.labels().get("host"), reading.subject()))) {
           seen.merge(
-              new Key(rule.name(), reading.labels()), new RuleSample(rule, reading), RuleSample::worseOf);
+              new Key(rule.name(), reading.labels()),
+              new RuleSample(rule, reading),
+              RuleSample::worseOf);
         }
       }
     }
@@ -277,7 +287,9 @@ public final class AlertEvaluator {
       return rise(alert, rule, targetLevel, firings);
     }
     if (targetLevel < level) {
-      return wasChanged ? alert.at(targetLevel, now, firings) : fall(alert, rule, targetLevel, firings);
+      return wasChanged
+          ? alert.at(targetLevel, now, firings)
+          : fall(alert, rule, targetLevel, firings);
     }
     return alert.at(level, alert.changedAt(), firings);
   }

@@ -35,7 +35,8 @@ public record AlertNotification(
   ///
   /// @param rule the name that routes and silences match
   /// @param labels the labels of the affected object
-  public static AlertNotification info(String rule, Map<String, String> labels, AlertText text, Instant at) {
+  public static AlertNotification info(
+      String rule, Map<String, String> labels, AlertText text, Instant at) {
     var problem = Problem.of(ProblemCode.EVENT, "", "").withArguments(labels);
     var alert = new Alert(rule, problem, "", 1, 0, null, null, at, List.of(at), null);
     return new AlertNotification(Kind.FIRING, alert, Severity.INFO, text, at, null);

@@ -17,14 +17,14 @@ import java.util.SortedMap;
 ///
 /// @param direction the side of a threshold on which the rule fires
 /// @param steps in order of increasing severity; crossing each is announced. Thresholds rise for
-///     [Direction#ABOVE] and fall for [Direction#BELOW]
+///   [Direction#ABOVE] and fall for [Direction#BELOW]
 /// @param hysteresis how far the value must move back past a threshold to leave the step, in the
-///     unit of the value, at least 0
+///   unit of the value, at least 0
 /// @param hold how long the value must stay past a threshold before the alert fires
 /// @param clearAfter how long the value must be normal before the alert resolves; doubled for each
-///     recurrence within a day
+///   recurrence within a day
 /// @param next advice and read-only commands; `{label}` is substituted with shell quoting.
-///     Modifying commands are planned instead, see [Alert#remedies]
+///   Modifying commands are planned instead, see [Alert#remedies]
 /// @param overrides per-object replacements for `steps`, keyed by the full label set
 public record AlertRule(
     ProblemCode code,

@@ -55,7 +55,7 @@ public record AlertSettings(
     if (repeatAfter.compareTo(Duration.ofMinutes(1)) < 0 || groupFor.isNegative()) {
       throw new IllegalArgumentException(
           ("the repeat interval must be at least one minute (got %s) and the group interval"
-              + " must not be negative (got %s)")
+                  + " must not be negative (got %s)")
               .formatted(repeatAfter, groupFor));
     }
   }
@@ -63,7 +63,11 @@ public record AlertSettings(
   /// All rules with their defaults, no silences; repeated every four hours, grouped by the minute.
   public static AlertSettings defaults() {
     return new AlertSettings(
-        BuiltInAlertRules.defaults(), List.of(), Routes.NONE, Duration.ofHours(4), Duration.ofMinutes(1));
+        BuiltInAlertRules.defaults(),
+        List.of(),
+        Routes.NONE,
+        Duration.ofHours(4),
+        Duration.ofMinutes(1));
   }
 
   /// Returns a copy with the given rules.

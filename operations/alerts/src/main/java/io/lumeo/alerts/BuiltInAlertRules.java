@@ -1,20 +1,20 @@
 package io.lumeo.alerts;
 
+import static io.lumeo.alerts.AlertRule.Direction.ABOVE;
+import static io.lumeo.alerts.AlertRule.Direction.BELOW;
 import static io.lumeo.alerts.MetricUnit.COUNT;
 import static io.lumeo.alerts.MetricUnit.FLAG;
 import static io.lumeo.alerts.MetricUnit.SECONDS;
-import static io.lumeo.alerts.AlertRule.Direction.ABOVE;
-import static io.lumeo.alerts.AlertRule.Direction.BELOW;
 import static io.lumeo.problem.Remedy.inspect;
 import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.problem.Severity.CRITICAL;
 import static io.lumeo.problem.Severity.WARNING;
 
+import io.lumeo.alerts.AlertRule.Step;
 import io.lumeo.alerts.MetricExpression.Absent;
 import io.lumeo.alerts.MetricExpression.Age;
 import io.lumeo.alerts.MetricExpression.Gauge;
 import io.lumeo.alerts.MetricExpression.Ratio;
-import io.lumeo.alerts.AlertRule.Step;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -89,10 +89,11 @@ public final class BuiltInAlertRules {
               .remedies(
                   inspect("pvs -o+pv_missing,pv_uuid"),
                   manual(
-                      "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook."),
+                      "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the troubleshooting guide."),
                   DOCTOR,
-                  manual("Do not remove the device from the volume group until you know which"
-                      + " volumes use it."));
+                  manual(
+                      "Do not remove the device from the volume group until you know which"
+                          + " volumes use it."));
       case SNAPSHOT_INVALID ->
           flag(Metric.SNAPSHOT_INVALID, CRITICAL)
               .remedies(
@@ -112,13 +113,13 @@ public final class BuiltInAlertRules {
           share(new Ratio(Metric.THIN_POOL_DATA_USED_BYTES, Metric.THIN_POOL_DATA_SIZE_BYTES))
               .above(warning(0.80), warning(0.85), critical(0.90))
               .remedies(
-                  manual(
-                      "Extend the pool, trim its file systems, or delete unneeded snapshots."),
+                  manual("Extend the pool, trim its file systems, or delete unneeded snapshots."),
                   DOCTOR);
       case SNAPSHOT_FULL ->
           share(new Gauge(Metric.SNAPSHOT_COW_USED_RATIO))
               .above(warning(0.70), warning(0.80), critical(0.90))
-              .remedies(manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
+              .remedies(
+                  manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
       case FILE_SYSTEM_FULL ->
           share(new Ratio(Metric.FILESYSTEM_AVAIL_BYTES, Metric.FILESYSTEM_SIZE_BYTES))
               .below(warning(0.10), critical(0.05))
@@ -146,7 +147,8 @@ public final class BuiltInAlertRules {
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)
-              .remedies(manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
+              .remedies(
+                  manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
       case SNAPSHOT_STORE_FILLING_FAST ->
           fillingFast(Metric.SNAPSHOT_COW_BURN_TIME_TO_FULL_SECONDS)
               .remedies(manual("Extend the snapshot immediately."), DOCTOR);
@@ -161,8 +163,7 @@ public final class BuiltInAlertRules {
               .remedies(
                   RemedyAction.EXPLAIN_GROWTH.of("{host}").readOnly(),
                   DOCTOR,
-                  manual(
-                      "Add space or extend manually; the agent retries after the cooldown."));
+                  manual("Add space or extend manually; the agent retries after the cooldown."));
       case AUTO_EXTEND_BEYOND_LIMIT ->
           flag(Metric.THIN_POOL_EXTENSION_OVER_LIMIT, WARNING)
               .remedies(
@@ -178,7 +179,8 @@ public final class BuiltInAlertRules {
       case POOL_FILLING_FAST ->
           fillingFast(Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
-                  inspect("iostat -x 5 3"), manual("Find and stop the writer, or extend immediately."));
+                  inspect("iostat -x 5 3"),
+                  manual("Find and stop the writer, or extend immediately."));
       case FILE_SYSTEM_FULL_SOON ->
           fullSoon(Metric.FILESYSTEM_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
@@ -213,7 +215,8 @@ public final class BuiltInAlertRules {
                   manual(
                       "If the policy was renamed, restore its old id: snapshots are tied"
                           + " to the id."),
-                  manual("If the snapshots are not needed, prune them; a dry run lists them first."),
+                  manual(
+                      "If the snapshots are not needed, prune them; a dry run lists them first."),
                   RemedyAction.PREVIEW_PRUNE.of("{policy}", "{host}").readOnly());
       case SNAPSHOT_RUN_FAILED ->
           flag(Metric.POLICY_FAILED, WARNING)
@@ -248,8 +251,9 @@ public final class BuiltInAlertRules {
               .minutes(15, 0)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "snapshot.copy").readOnly(),
-                  manual("Fix the error shown in the audit log; to retry immediately, copy a"
-                      + " snapshot manually."));
+                  manual(
+                      "Fix the error shown in the audit log; to retry immediately, copy a"
+                          + " snapshot manually."));
       case COPY_OLD ->
           new RuleBuilder(new Age(Metric.COPIED_UP_TO_TIMESTAMP_SECONDS), SECONDS)
               .above(warning(2 * DAY))
@@ -278,7 +282,8 @@ public final class BuiltInAlertRules {
               .above(critical(1))
               .minutes(5, 0)
               .remedies(
-                  inspect("systemctl status lumeo-agent"), inspect("journalctl -u lumeo-agent -n 50"));
+                  inspect("systemctl status lumeo-agent"),
+                  inspect("journalctl -u lumeo-agent -n 50"));
       case IOPS_DROPPED ->
           share(new Gauge(Metric.VOLUME_IOPS_DROP_RATIO))
               .above(warning(0.5))
@@ -361,7 +366,8 @@ public final class BuiltInAlertRules {
     return new Step(CRITICAL, threshold);
   }
 
-  /// Builds a [AlertRule]. By default it fires at once, has no hysteresis and clears after five minutes.
+  /// Builds a [AlertRule]. By default it fires at once, has no hysteresis and clears after five
+  /// minutes.
   private static final class RuleBuilder {
     private final MetricExpression measure;
     private final MetricUnit quantity;

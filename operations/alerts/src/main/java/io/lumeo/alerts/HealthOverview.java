@@ -76,7 +76,8 @@ public final class HealthOverview {
       var health = volume.health();
       if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
         found.add(
-            new Condition(DisplayStatus.of(health), inventory.displayNameOf(volume), health.reason()));
+            new Condition(
+                DisplayStatus.of(health), inventory.displayNameOf(volume), health.reason()));
       }
     }
     return found.stream()

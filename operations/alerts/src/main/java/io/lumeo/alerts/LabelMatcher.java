@@ -28,7 +28,8 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     var form = FORM.matcher(text);
     if (!form.matches()) {
       throw new IllegalArgumentException(
-          "invalid matcher '%s': expected a form such as host=\"db1\" or lv=~\"test-.*\"".formatted(text));
+          "invalid matcher '%s': expected a form such as host=\"db1\" or lv=~\"test-.*\""
+              .formatted(text));
     }
     var matcher =
         new LabelMatcher(

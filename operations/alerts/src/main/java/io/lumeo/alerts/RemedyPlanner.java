@@ -23,7 +23,10 @@ final class RemedyPlanner {
 
   RemedyPlanner(Function<String, Optional<RemedyAdvisor>> advisors, List<AlertRule> rules) {
     this.advisors =
-        host -> advisors.apply(host).map(it -> it.withUsageLimits(BuiltInAlertRules.usageLimits(rules)));
+        host ->
+            advisors
+                .apply(host)
+                .map(it -> it.withUsageLimits(BuiltInAlertRules.usageLimits(rules)));
   }
 
   /// The driver's term for the alert's pool, or the previous term if the pool is unknown now.
@@ -74,7 +77,8 @@ final class RemedyPlanner {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private static List<Remedy> ofPool(ProblemCode code, Alert alert, Pool pool, RemedyAdvisor advisor) {
+  private static List<Remedy> ofPool(
+      ProblemCode code, Alert alert, Pool pool, RemedyAdvisor advisor) {
     return switch (code) {
       case POOL_DATA_FULL, POOL_FULL_SOON, POOL_FILLING_FAST ->
           "metadata".equals(alert.labels().get("resource"))

@@ -4,13 +4,13 @@ import static io.lumeo.alerts.EvaluatorHarness.snapshot;
 import static io.lumeo.alerts.EvaluatorHarness.up;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.AlertSettings.Routes;
 import io.lumeo.alerts.AlertEngine.Config;
 import io.lumeo.alerts.AlertFixtures.RecordingChannel;
-import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.alerts.AlertSettings.Routes;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.alerts.channel.HeartbeatPing;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
@@ -37,7 +37,8 @@ class AlertEngineTest {
 
   @TempDir Path directory;
   private final SimulatedClock clock = new SimulatedClock();
-  private final ChannelContext context = AlertFixtures.context(AlertFixtures.CONTEXT.programs(), clock::now);
+  private final ChannelContext context =
+      AlertFixtures.context(AlertFixtures.CONTEXT.programs(), clock::now);
   private final RecordingChannel mail = new RecordingChannel("mail");
   private final List<DeliveryAttempt> log = new ArrayList<>();
   private Config setup = setup(mail);
@@ -70,13 +71,19 @@ class AlertEngineTest {
   }
 
   private static Config setup(NotificationChannel... channels) {
-    return setup(new Routes(Stream.of(channels).map(NotificationChannel::name).toList(), Map.of()), channels);
+    return setup(
+        new Routes(Stream.of(channels).map(NotificationChannel::name).toList(), Map.of()),
+        channels);
   }
 
   private static Config setup(Routes routes, NotificationChannel... channels) {
     var settings =
         new AlertSettings(
-            BuiltInAlertRules.defaults(), List.of(), routes, Duration.ofHours(4), Duration.ofMinutes(1));
+            BuiltInAlertRules.defaults(),
+            List.of(),
+            routes,
+            Duration.ofHours(4),
+            Duration.ofMinutes(1));
     return new Config(settings, List.of(channels), Map.of());
   }
 
@@ -344,7 +351,10 @@ class AlertEngineTest {
     clock.advance(Duration.ofHours(25));
     assertThat(alerting.deliver()).isEmpty();
     assertThat(mail.messages).isEmpty();
-    assertThat(log).last().extracting(DeliveryAttempt::result).isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+    assertThat(log)
+        .last()
+        .extracting(DeliveryAttempt::result)
+        .isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
   }
 
   @Test
@@ -388,7 +398,8 @@ class AlertEngineTest {
               List.of(),
               Map.of("nightly", AlertFixtures.written(receiver.at("/ping/abc")))));
       alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.START, clock.now(), ""));
-      alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.FAIL, clock.now(), "the group is full"));
+      alerting.ping(
+          new HeartbeatPing("nightly", HeartbeatPing.Kind.FAIL, clock.now(), "the group is full"));
       alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.SUCCESS, clock.now(), ""));
       alerting.ping(new HeartbeatPing("hourly", HeartbeatPing.Kind.SUCCESS, clock.now(), ""));
       assertThat(alerting.deliver()).isEmpty();
@@ -452,8 +463,12 @@ class AlertEngineTest {
     var now = clock.now();
     Map.of(1, 10, 3, 40, 39, 1800)
         .forEach((attempt, seconds) ->
-            assertThat(new DeliveryAttempt("c", "m", attempt, now, DeliveryAttempt.Result.DELAYED, "").retryAt())
+            assertThat(
+                    new DeliveryAttempt("c", "m", attempt, now, DeliveryAttempt.Result.DELAYED, "")
+                        .retryAt())
                 .contains(now.plusSeconds(seconds)));
-    assertThat(new DeliveryAttempt("c", "m", 12, now, DeliveryAttempt.Result.GIVEN_UP, "").retryAt()).isEmpty();
+    assertThat(
+            new DeliveryAttempt("c", "m", 12, now, DeliveryAttempt.Result.GIVEN_UP, "").retryAt())
+        .isEmpty();
   }
 }

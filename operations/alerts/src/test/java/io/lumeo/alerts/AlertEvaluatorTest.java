@@ -97,7 +97,8 @@ class AlertEvaluatorTest {
       seen.afterMinutes(1).evaluate(up("db1"), snapshot(full ? 0.75 : 0.2));
     }
     assertThat(turns).isEqualTo(72);
-    assertThat(seen.notifications().stream().filter(told -> told.startsWith("RESOLVED"))).hasSizeLessThan(5);
+    assertThat(seen.notifications().stream().filter(told -> told.startsWith("RESOLVED")))
+        .hasSizeLessThan(5);
   }
 
   @Test

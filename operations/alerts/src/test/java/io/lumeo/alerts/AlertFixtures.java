@@ -1,9 +1,9 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.channel.AlertJson;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryException;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;

@@ -3,8 +3,8 @@ package io.lumeo.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.MetricExpression.Gauge;
 import io.lumeo.alerts.AlertRule.Step;
+import io.lumeo.alerts.MetricExpression.Gauge;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.problem.ProblemCode;
@@ -67,7 +67,8 @@ class BuiltInAlertRulesTest {
   void timeLeftOmitsMilliseconds() {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
     var alert =
-        Alert.initial("PoolFillingFast", labels, NOW).withObservation(MetricSample.of("", labels, 0.315));
+        Alert.initial("PoolFillingFast", labels, NOW)
+            .withObservation(MetricSample.of("", labels, 0.315));
     assertThat(AlertText.of(rule("PoolFillingFast"), alert, HostShell.LOCAL, NOW).title())
         .contains("full in 1 s ");
   }
@@ -131,7 +132,8 @@ class BuiltInAlertRulesTest {
   @Test
   void aTitleUsesTheWordOfTheDriver() {
     var labels = new TreeMap<>(Map.of("host", "rack", "vg", "", "pool", "upper"));
-    var alert = AlertFixtures.alert("PoolDataFull", labels, 0.9, NOW).withRemedies("shelf", List.of());
+    var alert =
+        AlertFixtures.alert("PoolDataFull", labels, 0.9, NOW).withRemedies("shelf", List.of());
     assertThat(AlertText.of(rule("PoolDataFull"), alert, HostShell.LOCAL, NOW).title())
         .isEqualTo("Data of shelf upper on rack is 90 % full");
     assertThat(AlertText.of(rule("PoolFailed"), alert, HostShell.LOCAL, NOW).title())
@@ -194,7 +196,8 @@ class BuiltInAlertRulesTest {
                 Metric.HOST_UP.of(a, (double) NOW.minusSeconds(90).getEpochSecond()))
             .collect(Collectors.groupingBy(MetricSample::metric));
     assertThat(
-            new MetricExpression.Ratio(Metric.VG_FREE_BYTES, Metric.VG_SIZE_BYTES).read(observations, NOW))
+            new MetricExpression.Ratio(Metric.VG_FREE_BYTES, Metric.VG_SIZE_BYTES)
+                .read(observations, NOW))
         .containsExactly(Metric.VG_FREE_BYTES.of(a, 0.75));
     assertThat(new MetricExpression.Age(Metric.HOST_UP).read(observations, NOW))
         .containsExactly(Metric.HOST_UP.of(a, 90));
@@ -209,21 +212,27 @@ class BuiltInAlertRulesTest {
   @Test
   void theWorstOfSeveralValuesOfOneThingCounts() {
     var seen = new EvaluatorHarness();
-    seen.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.snapshot(0.5), EvaluatorHarness.snapshot(0.95), EvaluatorHarness.snapshot(0.1));
+    seen.evaluate(
+        EvaluatorHarness.up("db1"),
+        EvaluatorHarness.snapshot(0.5),
+        EvaluatorHarness.snapshot(0.95),
+        EvaluatorHarness.snapshot(0.1));
     assertThat(seen.notifications()).containsExactly("FIRING critical SnapshotFull");
   }
 
   @Test
   void whatIsAnExceptionHasStepsOfItsOwn() {
     var rule = rule("LatencyHigh").withHold(Duration.ZERO);
-    var own = Map.of(EvaluatorHarness.latency(0).labels(), List.of(new Step(Severity.CRITICAL, 0.5)));
+    var own =
+        Map.of(EvaluatorHarness.latency(0).labels(), List.of(new Step(Severity.CRITICAL, 0.5)));
     var seen = new EvaluatorHarness();
     seen.settings = seen.settings.withRules(List.of(rule.withOverrides(own)));
     seen.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.4));
     assertThat(seen.notifications()).isEmpty();
     seen.evaluate(EvaluatorHarness.up("db1"), EvaluatorHarness.latency(0.5));
     assertThat(seen.notifications()).containsExactly("FIRING critical LatencyHigh");
-    assertThatThrownBy(() -> rule.withOverrides(Map.of(EvaluatorHarness.latency(0).labels(), List.of())))
+    assertThatThrownBy(
+            () -> rule.withOverrides(Map.of(EvaluatorHarness.latency(0).labels(), List.of())))
         .hasMessageContaining("at least one step");
   }
 

@@ -15,7 +15,8 @@ public final class EvaluatorHarness {
   AlertSettings settings = AlertSettings.defaults();
   AlertState state = AlertState.empty();
   Instant now = START;
-  public AlertEvaluation last = new AlertEvaluation(AlertState.empty(), Optional.empty(), List.of());
+  public AlertEvaluation last =
+      new AlertEvaluation(AlertState.empty(), Optional.empty(), List.of());
   final List<String> notifications = new ArrayList<>();
 
   /// Looks at what is there now.

@@ -10,10 +10,10 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.time.Instant;
@@ -74,7 +74,8 @@ class RemedyPlannerTest {
                         .filter(any -> any.ruleName().equals(rule))
                         .findFirst()
                         .orElseThrow(),
-                    Alert.initial(rule, labels, NOW).withObservation(MetricSample.of("", labels, 1).withSubject(uuid)))
+                    Alert.initial(rule, labels, NOW)
+                        .withObservation(MetricSample.of("", labels, 1).withSubject(uuid)))
                 .getFirst()
                 .text())
         .contains(advice);
@@ -91,7 +92,8 @@ class RemedyPlannerTest {
         .extracting(ChangeRemedyConverter::toChange)
         .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));
 
-    var extended = new UsageSample("pool-uuid", new SpaceUsage(60L << 30, 40L << 30), null, HealthStatus.ok());
+    var extended =
+        new UsageSample("pool-uuid", new SpaceUsage(60L << 30, 40L << 30), null, HealthStatus.ok());
     assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().remedies()).isEmpty();
   }
 
@@ -128,7 +130,8 @@ class RemedyPlannerTest {
         .extracting(Alert::rule)
         .containsExactly("PoolOutOfSpace");
     var rules = AlertSettings.defaults();
-    var statuses = new HealthOverview(rules.rules(), AlertEvaluator.known(full.state(), rules, NOW));
+    var statuses =
+        new HealthOverview(rules.rules(), AlertEvaluator.known(full.state(), rules, NOW));
     assertThat(statuses.of("db1", InventoryFixtures.db1().pool("pool-uuid").orElseThrow()))
         .isEqualTo(DisplayStatus.CRITICAL);
     assertThat(statuses.fileSystem()).isEqualTo(new UsageThresholds(0.9, 0.95));
@@ -150,17 +153,23 @@ class RemedyPlannerTest {
     var problems = new ProblemCollector(inventory);
     problems.add(
         ProblemCode.DISK_NEARLY_FULL, inventory.pool("pool-uuid").orElseThrow(), "full", List.of());
-    var use = new UsageSample("pool-uuid", new SpaceUsage(50L << 30, usedGib << 30), null, HealthStatus.ok());
+    var use =
+        new UsageSample(
+            "pool-uuid", new SpaceUsage(50L << 30, usedGib << 30), null, HealthStatus.ok());
     var seen =
         Stream.concat(
                 StorageMetrics.of(inventory, List.of(use), NOW).stream(),
                 StorageMetrics.ofChecks(problems.result()).stream())
             .toList();
     var rules =
-        Stream.of(ProblemCode.POOL_DATA_FULL, ProblemCode.DISK_NEARLY_FULL).map(BuiltInAlertRules::of).toList();
+        Stream.of(ProblemCode.POOL_DATA_FULL, ProblemCode.DISK_NEARLY_FULL)
+            .map(BuiltInAlertRules::of)
+            .toList();
     var settings = AlertSettings.defaults().withRules(rules);
     var state = AlertEvaluator.evaluate(AlertState.empty(), seen, settings, NOW).state();
-    return AlertEvaluator.known(state, settings, NOW).stream().map(it -> it.alert().rule()).toList();
+    return AlertEvaluator.known(state, settings, NOW).stream()
+        .map(it -> it.alert().rule())
+        .toList();
   }
 
   @Test
@@ -194,7 +203,8 @@ class RemedyPlannerTest {
                     new HealthStatus(HealthStatus.State.INVALID, "full")))
             .resolveAlias();
     var inventory =
-        JsonRecordMapper.with(host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
+        JsonRecordMapper.with(
+            host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
     var advisor =
         new RemedyAdvisor(
             inventory,
@@ -228,7 +238,9 @@ class RemedyPlannerTest {
     problems.add(ProblemCode.TOOL_WARNING, "db1", "worse", List.of(Remedy.inspect("dmesg")));
     var seen = new ArrayList<>(StorageMetrics.of(inventory, List.of(), NOW));
     seen.addAll(StorageMetrics.ofChecks(problems.result()));
-    var found = AlertEvaluator.evaluateOnce(seen, advisor("db1").orElseThrow(), BuiltInAlertRules.defaults(), NOW);
+    var found =
+        AlertEvaluator.evaluateOnce(
+            seen, advisor("db1").orElseThrow(), BuiltInAlertRules.defaults(), NOW);
     assertThat(found)
         .extracting(known -> known.alert().rule())
         .contains("PoolNeedsCheck")

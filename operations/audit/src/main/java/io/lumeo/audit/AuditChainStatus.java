@@ -10,11 +10,11 @@ public sealed interface AuditChainStatus {
   ///
   /// @param records the number of records
   /// @param unwitnessed the number of trailing records that neither the state database nor the
-  ///     anchor has: just written, or written before the database was lost
+  ///   anchor has: just written, or written before the database was lost
   /// @param unfinishedBytes the length of a partial last line: being written, or left by a crash
-  ///     until the agent restarts
+  ///   until the agent restarts
   /// @param withoutOutcome the intents without an outcome, oldest first: running or interrupted
-  ///     changes
+  ///   changes
   record Intact(
       long records, long unwitnessed, long unfinishedBytes, List<AuditRecord> withoutOutcome)
       implements AuditChainStatus {

@@ -71,11 +71,13 @@ public record AuditEntry(
 
   /// Returns a copy with these targets and decision hash.
   public AuditEntry withTargets(List<String> uuids, String decisionHash) {
-    return JsonRecordMapper.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
+    return JsonRecordMapper.with(
+        this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
   }
 
   /// Returns a copy with the executed commands.
-  public AuditEntry withCommands(List<ExecutedCommand> commands, Duration elapsed, Optional<String> backupFile) {
+  public AuditEntry withCommands(
+      List<ExecutedCommand> commands, Duration elapsed, Optional<String> backupFile) {
     return JsonRecordMapper.with(
         this, Map.of("executed", List.copyOf(commands), "duration", elapsed, "backup", backupFile));
   }
@@ -102,6 +104,8 @@ public record AuditEntry(
 
   /// The outcome of this intent.
   public AuditEntry outcome(AuditResult outcomeResult, String outcomeReason) {
-    return of(actor, source, change(), outcomeResult, outcomeReason).withSystem(system).withTargets(targets, decision);
+    return of(actor, source, change(), outcomeResult, outcomeReason)
+        .withSystem(system)
+        .withTargets(targets, decision);
   }
 }

@@ -118,8 +118,8 @@ public final class AuditIndex {
     return database.read(handle -> number(handle, "SELECT min(sequence) FROM audit_record"));
   }
 
-  /// Prunes records older than `before` and all but the latest `maxRecords`; never the last one, which
-  /// the chain continues from.
+  /// Prunes records older than `before` and all but the latest `maxRecords`; never the last one,
+  /// which the chain continues from.
   void prune(Instant before, long maxRecords) {
     database.write(handle -> {
       var last = number(handle, "SELECT max(sequence) FROM audit_record");

@@ -8,9 +8,9 @@ import java.util.Optional;
 /// The location and rotation size of the audit log.
 ///
 /// @param file the current file; rotated files in the same directory are named after their first
-///     record: `audit.000000000001.jsonl`
+///   record: `audit.000000000001.jsonl`
 /// @param anchor a second file that receives each record's hash, ideally on other storage; a forger
-///     must change it too
+///   must change it too
 /// @param rotateAtBytes the size at which the log is rotated
 public record AuditLocation(Path file, Optional<Path> anchor, long rotateAtBytes) {
 

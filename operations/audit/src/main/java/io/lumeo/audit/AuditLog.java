@@ -147,7 +147,7 @@ public final class AuditLog implements AutoCloseable {
     } else {
       throw new IOException(
           ("cannot record '%s': %s; only delete and extend operations are allowed until"
-              + " space is freed")
+                  + " space is freed")
               .formatted(verb, shortage.get()));
     }
   }
@@ -180,7 +180,7 @@ public final class AuditLog implements AutoCloseable {
   /// Appends a record, even on an interrupted thread.
   ///
   /// @throws IOException if the record is not durable everywhere; the action must not be performed
-  ///     then
+  ///   then
   public AuditRecord append(AuditEntry entry) throws IOException {
     return uninterrupted(() -> underLock(entry, () -> add(redacted(entry))));
   }
@@ -229,7 +229,7 @@ public final class AuditLog implements AutoCloseable {
     } catch (IOException e) {
       throw new IOException(
           ("cannot record '%s' in %s: %s; changes are blocked until you free space or"
-              + " repair the file")
+                  + " repair the file")
               .formatted(entry.verb(), location.file(), e.getMessage()),
           e);
     } finally {
@@ -258,7 +258,10 @@ public final class AuditLog implements AutoCloseable {
     } catch (IOException e) {
       if (!head.equals(before)) {
         try {
-          add(intent.outcome(AuditResult.FAILED, "not started: cannot write the intent to the state database or the anchor"));
+          add(
+              intent.outcome(
+                  AuditResult.FAILED,
+                  "not started: cannot write the intent to the state database or the anchor"));
         } catch (IOException again) {
           e.addSuppressed(again);
         }
@@ -283,7 +286,8 @@ public final class AuditLog implements AutoCloseable {
     for (var entry : entries) {
       var line = line(entry, last);
       lines.add(new String(line, StandardCharsets.UTF_8));
-      last = new AuditIndex.Head(last.sequence() + 1, AuditLineCodec.link(line).orElseThrow().hash());
+      last =
+          new AuditIndex.Head(last.sequence() + 1, AuditLineCodec.link(line).orElseThrow().hash());
     }
     file.append(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
     head = last;
@@ -331,13 +335,14 @@ public final class AuditLog implements AutoCloseable {
   /// Searches the log without opening it for writing.
   ///
   /// @throws IOException if the files cannot be read
-  public static List<AuditRecord> search(AuditLocation location, StateDatabase state, AuditQuery query)
-      throws IOException {
+  public static List<AuditRecord> search(
+      AuditLocation location, StateDatabase state, AuditQuery query) throws IOException {
     var index = AuditIndex.view(state);
     var found = new ArrayList<>(index.find(query));
     var first = index.first();
     if (found.size() < query.limit() && first > 1) {
-      found.addAll(AuditSearch.find(location, query.withLimit(query.limit() - found.size()), first));
+      found.addAll(
+          AuditSearch.find(location, query.withLimit(query.limit() - found.size()), first));
     }
     return found;
   }
@@ -404,7 +409,8 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
-  private void addRecoveryRecord(String verb, AuditResult result, String reason) throws IOException {
+  private void addRecoveryRecord(String verb, AuditResult result, String reason)
+      throws IOException {
     add(AuditEntry.of("agent", "local", verb, result, reason));
   }
 

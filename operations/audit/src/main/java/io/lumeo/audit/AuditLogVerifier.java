@@ -43,7 +43,8 @@ final class AuditLogVerifier {
 
   /// Checks twice before reporting damage, since the writer may rotate the file meanwhile.
   /// Tampering shows both times.
-  static AuditChainStatus verify(AuditLocation location, Optional<StateDatabase> state) throws IOException {
+  static AuditChainStatus verify(AuditLocation location, Optional<StateDatabase> state)
+      throws IOException {
     var first = new AuditLogVerifier(location, state.map(AuditIndex::view)).run();
     return first instanceof AuditChainStatus.Broken
         ? new AuditLogVerifier(location, state.map(AuditIndex::view)).run()
@@ -66,7 +67,8 @@ final class AuditLogVerifier {
           lastLine + 1,
           "is missing: the log ends at record %d, expected %d".formatted(sequence, witnessed));
     }
-    return new AuditChainStatus.Intact(sequence, sequence - witnessed, unfinishedBytes, intents.list());
+    return new AuditChainStatus.Intact(
+        sequence, sequence - witnessed, unfinishedBytes, intents.list());
   }
 
   private Optional<AuditChainStatus> verifyNext(AuditSegment segment) throws IOException {
@@ -78,7 +80,9 @@ final class AuditLogVerifier {
               .formatted(segment.first().get(), sequence + 1));
     }
     try (var lines = new AuditLineReader(segment.file())) {
-      for (var line = lines.next(); line.terminated() || line.bytes().length > 0; line = lines.next()) {
+      for (var line = lines.next();
+          line.terminated() || line.bytes().length > 0;
+          line = lines.next()) {
         if (!line.terminated() && isUnfinished(segment)) {
           unfinishedBytes = line.bytes().length;
           return Optional.empty();

@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 /// @param from the start time, inclusive
 /// @param until the end time, exclusive
 /// @param verbs the verbs to match, or empty for all; one that ends with `.` is a prefix:
-///     `snapshot.`
+///   `snapshot.`
 /// @param before the upper bound of the sequence number, exclusive
 /// @param text a case-insensitive substring
 /// @param limit the maximum number of results

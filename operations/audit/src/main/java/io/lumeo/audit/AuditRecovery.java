@@ -43,7 +43,8 @@ final class AuditRecovery {
     this.reindexer = reindexer;
   }
 
-  static ScanResult scan(Path current, AuditIndex.Head known, Reindexer reindexer) throws IOException {
+  static ScanResult scan(Path current, AuditIndex.Head known, Reindexer reindexer)
+      throws IOException {
     var recovery = new AuditRecovery(current, known, reindexer);
     var segments = AuditSegment.all(current);
     for (int i = 0; i < segments.size(); i++) {
@@ -66,7 +67,9 @@ final class AuditRecovery {
       firstOfCurrent = first(current);
     }
     try (var lines = new AuditLineReader(segment.file(), from)) {
-      for (var line = lines.next(); line.terminated() || line.bytes().length > 0; line = lines.next()) {
+      for (var line = lines.next();
+          line.terminated() || line.bytes().length > 0;
+          line = lines.next()) {
         var link = line.link();
         if (link.isPresent()) {
           follow(link.get(), line, segment);
@@ -93,7 +96,8 @@ final class AuditRecovery {
     return 0;
   }
 
-  private void follow(AuditLineCodec.ChainLink link, AuditLineReader.Line line, AuditSegment segment)
+  private void follow(
+      AuditLineCodec.ChainLink link, AuditLineReader.Line line, AuditSegment segment)
       throws IOException {
     invalidAt = Optional.empty(); // garbage followed by a record is not a torn tail
     end = new AuditIndex.Head(link.sequence(), link.hash());

@@ -79,7 +79,8 @@ final class AuditSearch {
         }
         if (link.isPresent()) {
           var item = AuditLineCodec.read(text);
-          searchOlder &= !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
+          searchOlder &=
+              !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
           isFirst = false;
           if (matches(item, text)) {
             latest.addFirst(item);

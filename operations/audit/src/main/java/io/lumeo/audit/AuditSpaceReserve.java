@@ -60,7 +60,7 @@ public final class AuditSpaceReserve {
         .findFirst()
         .map(directory ->
             ("the disk that holds %s is full (%s free; the state database and the audit log"
-                + " need %s)")
+                    + " need %s)")
                 .formatted(
                     directory,
                     HumanFormat.bytes(availableBytes(directory)),

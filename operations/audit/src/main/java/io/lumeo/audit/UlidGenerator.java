@@ -18,7 +18,8 @@ final class UlidGenerator {
   String next(Instant time) {
     var fresh = Ulid.generate(time, random);
     var before = last;
-    var next = before == null || fresh.timestamp().isAfter(before.timestamp()) ? fresh : before.next();
+    var next =
+        before == null || fresh.timestamp().isAfter(before.timestamp()) ? fresh : before.next();
     last = next;
     return next.text();
   }

@@ -44,7 +44,9 @@ final class AuditLogFixture implements AutoCloseable {
 
   void open() throws IOException {
     database = StateDatabase.open(state);
-    log = AuditLog.open(place, database, () -> now, random, SecretRedactor.of(() -> List.of("hunter2")));
+    log =
+        AuditLog.open(
+            place, database, () -> now, random, SecretRedactor.of(() -> List.of("hunter2")));
   }
 
   AuditLog log() {
@@ -80,7 +82,9 @@ final class AuditLogFixture implements AutoCloseable {
     return AuditEntry.of("uid:0", "local", verb, AuditResult.DONE, "because")
         .withTargets(List.of("uuid-1", "uuid-2"), "plan-hash")
         .withCommands(
-            List.of(new ExecutedCommand(List.of("lvcreate", "-s", "vg/äöü"), 0, Duration.ofMillis(120))),
+            List.of(
+                new ExecutedCommand(
+                    List.of("lvcreate", "-s", "vg/äöü"), 0, Duration.ofMillis(120))),
             Duration.ofMillis(250),
             Optional.of("vg0-17.vg"))
         .withChanges(

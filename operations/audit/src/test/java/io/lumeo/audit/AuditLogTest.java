@@ -168,7 +168,8 @@ class AuditLogTest {
   }
 
   /// By the state file, and by the files.
-  private static List<String> verbsBothWays(AuditLogFixture journal, AuditQuery query) throws IOException {
+  private static List<String> verbsBothWays(AuditLogFixture journal, AuditQuery query)
+      throws IOException {
     assertThat(AuditSearch.find(journal.place, query, Long.MAX_VALUE))
         .isEqualTo(journal.log().find(query));
     return verbs(journal, query);
@@ -228,11 +229,13 @@ class AuditLogTest {
                       List.of(new ExecutedCommand(List.of("curl", told), 0, Duration.ZERO)),
                       Duration.ZERO,
                       Optional.of(told))
-                  .withChanges(new TreeMap<>(Map.of(told, told)), new TreeMap<>(Map.of(told, told))));
+                  .withChanges(
+                      new TreeMap<>(Map.of(told, told)), new TreeMap<>(Map.of(told, told))));
       assertThat(journal.lines().getFirst()).contains("x *** y").doesNotContain("hunter2");
       assertThat(journal.log().find(AuditQuery.latest(1)).toString()).doesNotContain("hunter2");
     }
-    assertThat(SecretRedactor.of(() -> List.of("ab", "abc", "")).redact("abc ab")).isEqualTo("*** ***");
+    assertThat(SecretRedactor.of(() -> List.of("ab", "abc", "")).redact("abc ab"))
+        .isEqualTo("*** ***");
     assertThat(SecretRedactor.of(List::of).redact("https://a:b@c")).isEqualTo("https://a:***@c");
     assertThat(SecretRedactor.none().redact("abc")).isEqualTo("abc");
   }
@@ -246,7 +249,8 @@ class AuditLogTest {
           journal
               .log()
               .append(
-                  AuditLogFixture.entry("many").withTargets(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
+                  AuditLogFixture.entry("many")
+                      .withTargets(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
       assertThat(many.entry().targets()).hasSize(200);
       assertThat(many.entry().reason()).contains("shortened: it was", "of 5000 targets");
       assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(2, 0, 0));
@@ -286,7 +290,8 @@ class AuditLogTest {
       journal.stop();
       Files.move(
           journal.file(),
-          AuditSegment.rotatedPath(journal.file(), AuditLineCodec.read(journal.lines().getFirst()).sequence()));
+          AuditSegment.rotatedPath(
+              journal.file(), AuditLineCodec.read(journal.lines().getFirst()).sequence()));
       journal.open();
       journal.add(1);
       assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(16, 0, 0));
@@ -380,7 +385,8 @@ class AuditLogTest {
     try (var journal =
             new AuditLogFixture(Files.createDirectory(directory.resolve("ours")), false, 1 << 20);
         var other =
-            new AuditLogFixture(Files.createDirectory(directory.resolve("other")), false, 1 << 20)) {
+            new AuditLogFixture(
+                Files.createDirectory(directory.resolve("other")), false, 1 << 20)) {
       journal.add(9);
       journal.log().pruneIndex(Instant.EPOCH, 2);
       other.add("something.else");
@@ -445,7 +451,9 @@ class AuditLogTest {
     try (var journal = journal(true, 1000)) {
       var cut = journal.log().begin(AuditLogFixture.entry("begin.volume.delete"));
       change(journal, "volume.delete");
-      journal.log().append(AuditLogFixture.entry("volume.delete").withTargets(List.of(), "another"));
+      journal
+          .log()
+          .append(AuditLogFixture.entry("volume.delete").withTargets(List.of(), "another"));
       journal.reopen();
       assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(4, 0, 0, List.of(cut)));
 

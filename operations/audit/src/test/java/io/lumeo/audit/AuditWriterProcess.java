@@ -1,7 +1,7 @@
 package io.lumeo.audit;
 
-import io.lumeo.state.StateDatabase;
 import io.lumeo.state.PostgresAddress;
+import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;

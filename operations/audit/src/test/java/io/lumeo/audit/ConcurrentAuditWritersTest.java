@@ -30,7 +30,8 @@ class ConcurrentAuditWritersTest {
     try (var journal = journal(true, 20_000)) {
       journal.add(1);
       var other =
-          AuditWriterProcess.start(journal.place, journal.state, directory.resolve("other.log"), EACH);
+          AuditWriterProcess.start(
+              journal.place, journal.state, directory.resolve("other.log"), EACH);
       for (int i = 0; other.isAlive() || i < EACH; i++) {
         journal.add("own." + i);
       }
@@ -74,7 +75,11 @@ class ConcurrentAuditWritersTest {
       try (var lost = StateDatabase.open(state);
           var other =
               AuditLog.open(
-                  journal.place, lost, () -> AuditLogFixture.START, new Random(1), SecretRedactor.none())) {
+                  journal.place,
+                  lost,
+                  () -> AuditLogFixture.START,
+                  new Random(1),
+                  SecretRedactor.none())) {
         other.append(AuditLogFixture.entry("other"));
       }
       journal.add("own");
@@ -98,7 +103,8 @@ class ConcurrentAuditWritersTest {
       for (long known : new long[] {0, 1, 3, 100, 150, 199, 200, 900}) {
         var from = AuditLineReader.lastUpTo(journal.file(), known);
         try (var lines = new AuditLineReader(journal.file(), from)) {
-          var first = AuditLineCodec.link(lines.next().bytes()).map(AuditLineCodec.ChainLink::sequence);
+          var first =
+              AuditLineCodec.link(lines.next().bytes()).map(AuditLineCodec.ChainLink::sequence);
           assertThat(first.orElseThrow()).isLessThanOrEqualTo(Math.max(1, known));
         }
         assertThat(from > 0).as("known " + known).isEqualTo(known >= 150);

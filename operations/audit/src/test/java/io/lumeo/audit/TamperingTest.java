@@ -165,7 +165,8 @@ class TamperingTest {
   void detectsRewrittenChain(Random random) throws IOException {
     var from = random.nextInt(RECORDS);
     var changed = new ArrayList<>(lines.subList(0, from));
-    var hash = from == 0 ? AuditIndex.Head.NONE.hash() : AuditLineCodec.read(lines.get(from - 1)).hash();
+    var hash =
+        from == 0 ? AuditIndex.Head.NONE.hash() : AuditLineCodec.read(lines.get(from - 1)).hash();
     for (int i = from; i < RECORDS; i++) {
       var old = AuditLineCodec.read(lines.get(i));
       var line =

@@ -2,14 +2,14 @@ package io.lumeo.configuration;
 
 import static io.lumeo.common.text.YamlWriter.quoted;
 
-import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.SourcePosition;
-import io.lumeo.configuration.syntax.ConfigTypes;
-import io.lumeo.configuration.syntax.ConfigFileText;
-import io.lumeo.configuration.syntax.ConfigErrorText;
-import io.lumeo.configuration.syntax.InvalidConfigValueException;
-import io.lumeo.configuration.syntax.YamlNode;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.InvalidConfigValueException;
+import io.lumeo.configuration.syntax.SourcePosition;
+import io.lumeo.configuration.syntax.YamlNode;
 import io.lumeo.problem.RemedyAction;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -85,7 +85,9 @@ public final class AutoscalerConfigImporter {
         }
       }
       case YamlNode.Scalar scalar ->
-          addError(scalar.position(), "expected an entry with lv_path but found " + scalar.description());
+          addError(
+              scalar.position(),
+              "expected an entry with lv_path but found " + scalar.description());
     }
   }
 
@@ -184,7 +186,8 @@ public final class AutoscalerConfigImporter {
         return Optional.of(number);
       }
     }
-    addError(value.position(), "%s must be a number from %d to %d".formatted(key, minimum, maximum));
+    addError(
+        value.position(), "%s must be a number from %d to %d".formatted(key, minimum, maximum));
     return Optional.empty();
   }
 

@@ -17,10 +17,10 @@ import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.settings.TrimSettings;
-import io.lumeo.configuration.syntax.ConfigTypes;
-import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
@@ -60,9 +60,9 @@ public record Configuration(
   public static final Path DEFAULT_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
   public static final ConfigSection<Configuration> SECTION =
-      ConfigSection.of(Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
-          .withDefault(
-              "state", ConfigTypes.PATH, "/var/lib/lumeo", "the state directory")
+      ConfigSection.of(
+              Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
+          .withDefault("state", ConfigTypes.PATH, "/var/lib/lumeo", "the state directory")
           .optional(
               "database",
               DatabaseSettings.ADDRESS,
@@ -73,11 +73,7 @@ public record Configuration(
               ConfigTypes.SECRET,
               "the database password (default: from PGPASSFILE or ~/.pgpass)",
               "a file containing the database password")
-          .section(
-              "audit",
-              AuditSettings.SECTION,
-              "in /var/log/lumeo",
-              "audit log settings")
+          .section("audit", AuditSettings.SECTION, "in /var/log/lumeo", "audit log settings")
           .list("hosts", HostSettings.SHAPE, "the storage systems to manage")
           .list("policies", PolicySettings.SECTION, "snapshot policies")
           .section(
@@ -94,9 +90,15 @@ public record Configuration(
               OverProvisioningSettings.SECTION,
               "warn above 200%",
               "over-provisioning limits of thin pools")
-          .list("trim", TrimSettings.SECTION, "scheduled trims, which return freed blocks to their pools")
+          .list(
+              "trim",
+              TrimSettings.SECTION,
+              "scheduled trims, which return freed blocks to their pools")
           .section(
-              "monitors", MonitorSettings.SECTION, "see the section", "poll intervals and performance thresholds")
+              "monitors",
+              MonitorSettings.SECTION,
+              "see the section",
+              "poll intervals and performance thresholds")
           .section(
               "alerts",
               AlertsConfigSection.SECTION,
@@ -105,10 +107,7 @@ public record Configuration(
           .list("channels", ChannelsConfigSection.SHAPE, "notification channels")
           .list("reports", ReportSettings.SECTION, "scheduled reports")
           .section(
-              "metrics",
-              MetricsSettings.SECTION,
-              "port 9846",
-              "the Prometheus metrics endpoint")
+              "metrics", MetricsSettings.SECTION, "port 9846", "the Prometheus metrics endpoint")
           .section(
               "server",
               ServerSettings.SECTION,
@@ -152,7 +151,8 @@ public record Configuration(
 
   /// Returns the policy with this id.
   ///
-  /// @throws StorageSystemException.NotFound if it does not exist; the message lists the configured ids
+  /// @throws StorageSystemException.NotFound if it does not exist; the message lists the configured
+  ///   ids
   public PolicySettings policy(String id) throws StorageSystemException.NotFound {
     for (var policy : policies) {
       if (policy.id().equals(id)) {

@@ -3,8 +3,8 @@ package io.lumeo.configuration;
 import com.github.difflib.UnifiedDiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiff;
 import com.github.difflib.patch.Patch;
-import io.lumeo.configuration.syntax.SecretMasker;
 import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.SecretMasker;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,8 +1,8 @@
 package io.lumeo.configuration;
 
 import io.lumeo.common.DurableFiles;
-import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,7 +80,8 @@ public final class ConfigurationDirectory {
   ///
   /// @throws StorageSystemException if a directory is not writable
   /// @throws IOException if the current files cannot be read
-  public void checkReplaceable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
+  public void checkReplaceable(List<ConfigFileText> sources)
+      throws StorageSystemException, IOException {
     var changed = new ArrayList<>(dropInFiles());
     for (var source : sources) {
       var file = file(source);
@@ -94,7 +95,7 @@ public final class ConfigurationDirectory {
       if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
         throw new StorageSystemException.Refused(
             ("no permission to modify %s; nothing was changed; use the command line as a"
-                + " user with write access")
+                    + " user with write access")
                 .formatted(file));
       }
     }
@@ -137,7 +138,8 @@ public final class ConfigurationDirectory {
 
   private static ConfigFileText read(String name, Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new IOException("%s does not exist; specify the configuration file with --config".formatted(file));
+      throw new IOException(
+          "%s does not exist; specify the configuration file with --config".formatted(file));
     }
     if (!Files.isRegularFile(file)) {
       throw new IOException("%s is not a file".formatted(file));

@@ -1,8 +1,8 @@
 package io.lumeo.configuration;
 
 import io.lumeo.common.Sha256;
-import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
 import java.time.Instant;
@@ -118,7 +118,12 @@ public final class ConfigurationHistory {
       String author,
       String reason) {
     var version =
-        new Version(number, clock.instant(), ConfigErrorText.sanitize(author), ConfigErrorText.sanitize(reason), hash);
+        new Version(
+            number,
+            clock.instant(),
+            ConfigErrorText.sanitize(author),
+            ConfigErrorText.sanitize(reason),
+            hash);
     handle.execute(
         "INSERT INTO configuration_version VALUES (?, ?, ?, ?, ?)",
         number,
@@ -163,7 +168,8 @@ public final class ConfigurationHistory {
                 .select(
                     "SELECT file, text FROM configuration_file WHERE version = ? ORDER BY position",
                     number)
-                .map((row, context) -> new ConfigFileText(row.getString("file"), row.getString("text")))
+                .map((row, context) ->
+                    new ConfigFileText(row.getString("file"), row.getString("text")))
                 .list());
     return found.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(found));
   }

@@ -60,7 +60,8 @@ public final class ConfigurationLoader {
     try {
       var sources = history.sources(number);
       if (sources.isEmpty()) {
-        return refused(new IOException("configuration version %d does not exist".formatted(number)));
+        return refused(
+            new IOException("configuration version %d does not exist".formatted(number)));
       }
       // An old version may be invalid for this program.
       if (reader.read(sources.get()) instanceof ConfigParseResult.Invalid(var errors)) {
@@ -78,7 +79,8 @@ public final class ConfigurationLoader {
     }
   }
 
-  private ReloadResult apply(List<ConfigFileText> sources, String author, String reason) throws IOException {
+  private ReloadResult apply(List<ConfigFileText> sources, String author, String reason)
+      throws IOException {
     return switch (reader.read(sources)) {
       case ConfigParseResult.Invalid(var errors) -> new ReloadResult.Refused(errors);
       case ConfigParseResult.Valid(var valid) -> {
@@ -96,13 +98,13 @@ public final class ConfigurationLoader {
       return history.record(sources, author, reason);
     } catch (RuntimeException full) {
       throw new IOException(
-          "cannot save the configuration history: %s".formatted(full.getMessage()),
-          full);
+          "cannot save the configuration history: %s".formatted(full.getMessage()), full);
     }
   }
 
   private ReloadResult refused(IOException problem) {
     return new ReloadResult.Refused(
-        List.of(new ConfigError(directory.mainName(), 1, 1, "", String.valueOf(problem.getMessage()))));
+        List.of(
+            new ConfigError(directory.mainName(), 1, 1, "", String.valueOf(problem.getMessage()))));
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.configuration;
 
-import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.SourcePosition;
-import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigFileText;
-import io.lumeo.configuration.syntax.ConfigErrorText;
-import io.lumeo.configuration.syntax.YamlNode;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigParseContext;
+import io.lumeo.configuration.syntax.SourcePosition;
+import io.lumeo.configuration.syntax.YamlNode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +40,8 @@ public final class ConfigurationReader {
         return new ConfigParseResult.Valid(configuration.orElseThrow());
       }
     } catch (ConfigParseContext.ParseAbortedException e) {
-      errors.add(SourcePosition.start(merged.position().file()).error("", String.valueOf(e.getMessage())));
+      errors.add(
+          SourcePosition.start(merged.position().file()).error("", String.valueOf(e.getMessage())));
     }
     return new ConfigParseResult.Invalid(errors.stream().distinct().sorted().toList());
   }
@@ -53,17 +54,19 @@ public final class ConfigurationReader {
     return new YamlNode.Mapping(first.position(), List.copyOf(entries.values()));
   }
 
-  private static YamlNode.Entry merge(YamlNode.Entry first, YamlNode.Entry second, List<ConfigError> errors) {
+  private static YamlNode.Entry merge(
+      YamlNode.Entry first, YamlNode.Entry second, List<ConfigError> errors) {
     var value = first.value();
-    if (value instanceof YamlNode.Sequence head && second.value() instanceof YamlNode.Sequence tail) {
+    if (value instanceof YamlNode.Sequence head
+        && second.value() instanceof YamlNode.Sequence tail) {
       var items = Stream.concat(head.items().stream(), tail.items().stream());
       value = new YamlNode.Sequence(head.position(), items.toList());
-    } else if (value instanceof YamlNode.Mapping one && second.value() instanceof YamlNode.Mapping other) {
+    } else if (value instanceof YamlNode.Mapping one
+        && second.value() instanceof YamlNode.Mapping other) {
       value = merge(one, other, errors);
     } else {
       var key = ConfigErrorText.sanitize(second.key());
-      var message =
-          "duplicate key '%s': already defined at %s".formatted(key, first.position());
+      var message = "duplicate key '%s': already defined at %s".formatted(key, first.position());
       errors.add(second.position().error(key, message));
     }
     return new YamlNode.Entry(first.position(), first.key(), value);

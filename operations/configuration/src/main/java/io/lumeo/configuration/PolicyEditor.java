@@ -43,7 +43,8 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   ///
   /// @param names the resolver of the system under its configured name
   /// @throws StorageSystemException if the volume cannot be resolved
-  public static VolumeSelector selector(VolumeNameResolver names, String volume) throws StorageSystemException {
+  public static VolumeSelector selector(VolumeNameResolver names, String volume)
+      throws StorageSystemException {
     if (volume.isEmpty()) {
       return selector(names, "*");
     }
@@ -84,8 +85,8 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
 
   /// The files with a new policy, which needs volumes and a schedule.
   ///
-  /// @param removedIds the ids of removed policies whose snapshots remain. A policy knows its snapshots
-  ///   by its id, so a new one with such an id would delete them
+  /// @param removedIds the ids of removed policies whose snapshots remain. A policy knows its
+  ///   snapshots by its id, so a new one with such an id would delete them
   /// @throws StorageSystemException.Refused if the id is taken, or a policy does the same already
   public List<ConfigFileText> add(String id, PolicyChange requested, Set<String> removedIds)
       throws StorageSystemException {
@@ -95,7 +96,8 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
           && other.volumes().equals(requested.volumes())
           && other.timetable().schedule().equals(schedule)) {
         throw new StorageSystemException.Refused(
-            "policy '%s' already has the same volumes and schedule; change that policy instead".formatted(other.id()));
+            "policy '%s' already has the same volumes and schedule; change that policy instead"
+                .formatted(other.id()));
       }
     }
     if (find(id).isPresent()) {
@@ -105,7 +107,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
     if (removedIds.contains(id)) {
       throw new StorageSystemException.Refused(
           ("snapshots of the removed policy '%s' still exist, and a new policy with that"
-              + " name would delete them")
+                  + " name would delete them")
               .formatted(id),
           RemedyAction.PRUNE_SNAPSHOTS
               .of(id)
@@ -118,7 +120,9 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
         requested.keep() == null && requested.retention().isEmpty()
             ? DEFAULT_KEEP_COUNTS.get(schedule)
             : requested.keep();
-    var defaults = RetentionConfigSection.of(RetentionConfigSection.SECTION.defaults(), "new", ZoneId.of("UTC"));
+    var defaults =
+        RetentionConfigSection.of(
+            RetentionConfigSection.SECTION.defaults(), "new", ZoneId.of("UTC"));
     var retention = retention(keep, requested, defaults);
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
@@ -132,7 +136,11 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   /// @param pool the destination pool; empty if the host has only one
   /// @throws StorageSystemException.Refused if the volume is already being migrated
   public List<ConfigFileText> addMigration(
-      String id, PolicyChange requested, MigrationSettings migration, String to, Optional<String> pool)
+      String id,
+      PolicyChange requested,
+      MigrationSettings migration,
+      String to,
+      Optional<String> pool)
       throws StorageSystemException {
     for (var other : configuration.policies()) {
       if (other.migration().filter(its -> its.volume().equals(migration.volume())).isPresent()) {
@@ -166,9 +174,10 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
 
   /// Updates a policy.
   ///
-  /// @throws StorageSystemException if the policy does not exist, the volume of a migration would change,
-  ///     or the file cannot be edited safely
-  public List<ConfigFileText> change(String id, PolicyChange requested) throws StorageSystemException {
+  /// @throws StorageSystemException if the policy does not exist, the volume of a migration would
+  ///   change, or the file cannot be edited safely
+  public List<ConfigFileText> change(String id, PolicyChange requested)
+      throws StorageSystemException {
     var policy = configuration.policy(id);
     if (policy.migration().isPresent()
         && !requested.volumes().isEmpty()
@@ -204,7 +213,8 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
 
   /// Removes any policy, including that of a finished migration.
   ///
-  /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited safely
+  /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited
+  ///   safely
   public List<ConfigFileText> forceRemove(String id) throws StorageSystemException {
     var location = locate(configuration.policy(id).id());
     var file = location.file().remove(POLICIES, location.index()).source();
@@ -265,7 +275,8 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
         }
       }
     }
-    throw new StorageSystemException.NotFound("no configuration file defines policy '%s'".formatted(id));
+    throw new StorageSystemException.NotFound(
+        "no configuration file defines policy '%s'".formatted(id));
   }
 
   /// Returns the files in read order, with this one added or replaced.

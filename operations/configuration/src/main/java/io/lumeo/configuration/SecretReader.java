@@ -40,7 +40,7 @@ public final class SecretReader {
   /// Reads a secret.
   ///
   /// @throws IOException if it is missing, empty or world-readable; the message never contains the
-  ///     secret
+  ///   secret
   public Secret read(SecretSource source) throws IOException {
     var secret = find(source);
     listener.accept(secret);
@@ -58,7 +58,7 @@ public final class SecretReader {
                   .orElseThrow(() ->
                       new IOException(
                           ("environment variable %s is not set; set it for the agent, or"
-                              + " use a file")
+                                  + " use a file")
                               .formatted(name))));
       case SecretSource.InFile(var file) -> fromFile(file);
     };
@@ -69,7 +69,8 @@ public final class SecretReader {
       throw new IOException("cannot read a secret from %s: not a file".formatted(file));
     }
     if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
-      throw new IOException("secret file %s is world-readable; restrict it with chmod o=".formatted(file));
+      throw new IOException(
+          "secret file %s is world-readable; restrict it with chmod o=".formatted(file));
     }
     if (Files.size(file) > MAX_BYTES) {
       throw new IOException("%s is too large for a secret".formatted(file));

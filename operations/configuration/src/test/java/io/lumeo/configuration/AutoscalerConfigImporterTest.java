@@ -87,7 +87,8 @@ class AutoscalerConfigImporterTest {
         List.of(
             "[%s]",
             "{\"filesystems\": [%s]}", "{\"targets\": {\"home\": %s}}", "{\"home\": %s}", "%s")) {
-      var imported = AutoscalerConfigImporter.convert(new ConfigFileText("a.json", form.formatted(entry)));
+      var imported =
+          AutoscalerConfigImporter.convert(new ConfigFileText("a.json", form.formatted(entry)));
       assertThat(imported.errors()).as(form).isEmpty();
       var rule = SampleConfig.valid(imported.yaml()).growth().getFirst();
       assertThat(rule.thresholdPercent()).as(form).isEqualTo(90);
@@ -96,7 +97,8 @@ class AutoscalerConfigImporterTest {
     assertThat(
             SampleConfig.valid(
                     AutoscalerConfigImporter.convert(
-                            new ConfigFileText("a", "interval_seconds: 99999\nv: [{lv_path: vg/a}]"))
+                            new ConfigFileText(
+                                "a", "interval_seconds: 99999\nv: [{lv_path: vg/a}]"))
                         .yaml())
                 .monitors()
                 .pollInterval())
@@ -143,9 +145,11 @@ class AutoscalerConfigImporterTest {
 
   @Test
   void reportsFileWithoutEntries() {
-    var imported = AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
+    var imported =
+        AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
     assertThat(imported.errors()).singleElement().asString().contains("no entry with an lv_path");
     assertThat(SampleConfig.valid(imported.yaml()).growth()).isEmpty();
-    assertThat(AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: [")).errors()).isNotEmpty();
+    assertThat(AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: [")).errors())
+        .isNotEmpty();
   }
 }

@@ -44,7 +44,8 @@ class ConfigurationLoaderTest {
     Files.createDirectories(more);
     database = StateDatabase.open(place());
     history = ConfigurationHistory.open(database, () -> now);
-    source = new ConfigurationLoader(new ConfigurationDirectory(main), SampleConfig.READER, history);
+    source =
+        new ConfigurationLoader(new ConfigurationDirectory(main), SampleConfig.READER, history);
   }
 
   @AfterEach
@@ -159,7 +160,10 @@ class ConfigurationLoaderTest {
     assertThat(history.versions())
         .extracting(ConfigurationHistory.Version::reason)
         .containsExactly(
-            "rollback to version 1: was better", "saved before rollback to version 1", "a test", "a test");
+            "rollback to version 1: was better",
+            "saved before rollback to version 1",
+            "a test",
+            "a test");
     assertThat(history.sources(3).orElseThrow().getFirst().text()).contains("nonsense");
 
     assertThat(refused(source.rollBack(3, "bert", "why not")))
@@ -200,7 +204,8 @@ class ConfigurationLoaderTest {
     }
     assertThatThrownBy(reader::read).hasMessageContaining("has more than 200 files");
     var outside = List.of(new ConfigFileText("conf.d/../../x.yaml", ""));
-    assertThatThrownBy(() -> reader.replace(outside)).hasMessageContaining("is not a configuration file");
+    assertThatThrownBy(() -> reader.replace(outside))
+        .hasMessageContaining("is not a configuration file");
   }
 
   @Test

@@ -2,32 +2,32 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.configuration.settings.OidcSettings;
 import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
-import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.configuration.settings.TrashSettings;
+import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
-import io.lumeo.configuration.syntax.BoundedYamlParser;
-import io.lumeo.policies.SizeOrPercent;
-import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.MinFreeSpaceRule;
+import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.state.StateLocation.PostgresDatabase;
@@ -133,10 +133,13 @@ class ConfigurationReaderTest {
     assertThat(databases.retention().limit()).isEqualTo(200);
     assertThat(databases.snapshot().kind()).isEqualTo(SnapshotSettings.Kind.THIN);
     assertThat(databases.minimumFree())
-        .contains(new MinFreeSpaceRule(new SizeOrPercent.Percent(10), MinFreeSpaceRule.Action.DELETE_OLDEST));
+        .contains(
+            new MinFreeSpaceRule(
+                new SizeOrPercent.Percent(10), MinFreeSpaceRule.Action.DELETE_OLDEST));
     assertThat(databases.before())
         .containsExactly(
-            new CommandHook(List.of("/usr/local/bin/pg-checkpoint", "main"), Duration.ofSeconds(20)));
+            new CommandHook(
+                List.of("/usr/local/bin/pg-checkpoint", "main"), Duration.ofSeconds(20)));
     assertThat(databases.verification().orElseThrow().sentinels())
         .containsExactly(Path.of("/PG_VERSION"));
     var copies = databases.copies().getFirst();
@@ -204,7 +207,8 @@ class ConfigurationReaderTest {
   @Test
   void everyRuleOfTheTableCanBeNamedAndKeepsItsDefaults() {
     var all = ProblemCode.alerts().stream().map(code -> code.id() + ": {enabled: true}").toList();
-    assertThat(SampleConfig.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
+    assertThat(
+            SampleConfig.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
         .isEqualTo(AlertSettings.defaults());
   }
 
@@ -274,7 +278,8 @@ class ConfigurationReaderTest {
             "10:13: hosts[2].directory: '/srv/../etc' must not contain . or .. components",
             "13:22: policies[p].volumes[0].host: unknown host 'nowhere'",
             "13:31: policies[p].volumes[0].nam: unknown key; did you mean 'name'?",
-            "14:19: policies[p].schedule: '1 2 ! 4 5' is not a valid schedule:" + " unexpected \"!\"; expected a day of the month",
+            "14:19: policies[p].schedule: '1 2 ! 4 5' is not a valid schedule:"
+                + " unexpected \"!\"; expected a day of the month",
             "15:11: policies[p].zone: 'Europe/Berlni' is not an IANA time zone; did you"
                 + " mean 'Europe/Berlin'?",
             "16:13: policies[p].jitter: 30 has no unit; expected a duration such as 100ms, 30s, 5m,"
@@ -395,7 +400,8 @@ class ConfigurationReaderTest {
     assertThat(place.formerFile()).isEqualTo(Path.of("/s/state.db"));
     assertThat(place.password().read()).isEmpty();
     place =
-        (PostgresDatabase) SampleConfig.valid(line + ", databasePassword: env:PG}").stateLocation(secrets);
+        (PostgresDatabase)
+            SampleConfig.valid(line + ", databasePassword: env:PG}").stateLocation(secrets);
     assertThat(place.password().read()).contains("value of PG");
 
     assertThat(
@@ -422,7 +428,8 @@ class ConfigurationReaderTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
-    assertThat(SampleConfig.valid("server: {}").server()).isEqualTo(SampleConfig.valid("").server());
+    assertThat(SampleConfig.valid("server: {}").server())
+        .isEqualTo(SampleConfig.valid("").server());
     var told =
         SampleConfig.valid(
                 """
@@ -701,17 +708,23 @@ class ConfigurationReaderTest {
         .asString()
         .startsWith("3:1: invalid YAML: ");
     assertThat(SampleConfig.errors("hosts:\n\t- name: a\n"))
-        .containsExactly(
-            "2:1: invalid YAML: tabs are not allowed here; indent with spaces");
+        .containsExactly("2:1: invalid YAML: tabs are not allowed here; indent with spaces");
     assertThat(SampleConfig.errors("- a\n"))
         .containsExactly("1:1: expected keys such as 'hosts:' but found a list");
     assertThat(SampleConfig.errors("state: /a\n---\nstate: /b\n"))
-        .containsExactly("2:1: only one YAML document is allowed; move this one to a file in conf.d");
+        .containsExactly(
+            "2:1: only one YAML document is allowed; move this one to a file in conf.d");
     assertThat(SampleConfig.errors("state: !!binary aGk=\n"))
         .contains("1:8: unsupported tag 'tag:yaml.org,2002:binary'");
     assertThat(SampleConfig.errors("[a]: b\n")).contains("1:1: a key must be a scalar");
-    assertThat(SampleConfig.errors("state: *nobody\n")).singleElement().asString().contains("invalid YAML");
-    assertThat(SampleConfig.errors("state: \u0007\n")).singleElement().asString().contains("invalid YAML");
+    assertThat(SampleConfig.errors("state: *nobody\n"))
+        .singleElement()
+        .asString()
+        .contains("invalid YAML");
+    assertThat(SampleConfig.errors("state: \u0007\n"))
+        .singleElement()
+        .asString()
+        .contains("invalid YAML");
   }
 
   @Test

@@ -40,7 +40,8 @@ class PolicyEditorTest {
 
   private static PolicyEditor editor(List<ConfigFileText> sources) {
     return new PolicyEditor(
-        sources, SampleConfig.valid(sources.stream().map(ConfigFileText::text).toArray(String[]::new)));
+        sources,
+        SampleConfig.valid(sources.stream().map(ConfigFileText::text).toArray(String[]::new)));
   }
 
   private static PolicyChange change(String schedule, int keep) {

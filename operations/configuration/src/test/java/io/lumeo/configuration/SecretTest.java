@@ -126,7 +126,8 @@ class SecretTest {
         .contains("url: ***, secret: env:HOOK}")
         .contains("secretFile: /etc/lumeo/b.secret")
         .contains("ping: ***");
-    assertThat(SecretMasker.mask(SampleConfig.source(yaml)).lines().count()).isEqualTo(yaml.lines().count());
+    assertThat(SecretMasker.mask(SampleConfig.source(yaml)).lines().count())
+        .isEqualTo(yaml.lines().count());
     assertThat(SampleConfig.valid(yaml).toString()).doesNotContain(HIDDEN);
   }
 
@@ -138,8 +139,10 @@ class SecretTest {
 
   @Test
   void aChangedSecretIsAChangedLineAndNotSeen() {
-    var old = SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter2'}\n");
-    var now = SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter3'}\n");
+    var old =
+        SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter2'}\n");
+    var now =
+        SampleConfig.source("channels:\n  - {name: a, kind: webhook, url: 'https://x/hunter3'}\n");
     assertThat(ConfigurationDiff.between("version 1", List.of(old), "version 2", List.of(now)))
         .isEqualTo(
             """

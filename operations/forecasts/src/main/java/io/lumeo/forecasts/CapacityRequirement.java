@@ -7,10 +7,11 @@ import java.util.List;
 ///
 /// @param currentBytes the current size
 /// @param neededBytes the size needed for every item's P90 usage plus headroom, without shrinking
-///     any
+///   any
 /// @param missingBytes the shortfall, or 0
 /// @param unknown the number of items with too little data; their current usage is assumed
-public record CapacityRequirement(double currentBytes, double neededBytes, double missingBytes, int unknown) {
+public record CapacityRequirement(
+    double currentBytes, double neededBytes, double missingBytes, int unknown) {
 
   /// A consumer of volume group space: a thin pool, or a volume with a file system.
   ///
@@ -27,7 +28,8 @@ public record CapacityRequirement(double currentBytes, double neededBytes, doubl
   public static CapacityRequirement until(
       Instant day, double currentBytes, double allocatedBytes, List<Item> items, double headroom) {
     if (headroom < 0 || headroom >= 1) {
-      throw new IllegalArgumentException("invalid headroom %s: must be at least 0 and less than 1".formatted(headroom));
+      throw new IllegalArgumentException(
+          "invalid headroom %s: must be at least 0 and less than 1".formatted(headroom));
     }
     var needed = allocatedBytes;
     var unknown = 0;
@@ -39,7 +41,8 @@ public record CapacityRequirement(double currentBytes, double neededBytes, doubl
       }
       needed += Math.max(0, used / (1 - headroom) - item.sizeBytes());
     }
-    return new CapacityRequirement(currentBytes, needed, Math.max(0, needed - currentBytes), unknown);
+    return new CapacityRequirement(
+        currentBytes, needed, Math.max(0, needed - currentBytes), unknown);
   }
 
   /// Adds up several requirements. Free space in one volume group does not offset a shortfall in

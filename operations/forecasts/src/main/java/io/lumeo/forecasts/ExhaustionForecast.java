@@ -9,7 +9,7 @@ import java.util.Optional;
 ///
 /// @param uuid the uuid of the pool or volume
 /// @param averted whether auto-extend prevents it; another forecast of the same pool then gives the
-///     date when extension ends
+///   date when extension ends
 public record ExhaustionForecast(
     String uuid,
     CapacityKind kind,

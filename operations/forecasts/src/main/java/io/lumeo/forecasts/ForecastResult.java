@@ -9,7 +9,8 @@ public sealed interface ForecastResult permits SeriesForecast, ForecastResult.In
   ///
   /// @param history the available history
   /// @param needed the required history
-  record InsufficientData(Duration history, int samples, Duration needed) implements ForecastResult {
+  record InsufficientData(Duration history, int samples, Duration needed)
+      implements ForecastResult {
     @Override
     public LimitCrossingEstimate reaches(double limit) {
       return LimitCrossingEstimate.never();

@@ -1,11 +1,11 @@
 package io.lumeo.forecasts;
 
-import io.lumeo.forecasts.trend.ForecastBacktest;
 import io.lumeo.forecasts.trend.ChangePointFilter;
-import io.lumeo.forecasts.trend.ResampledSeries;
 import io.lumeo.forecasts.trend.Extrapolation;
-import io.lumeo.forecasts.trend.TrendModel;
+import io.lumeo.forecasts.trend.ForecastBacktest;
+import io.lumeo.forecasts.trend.ResampledSeries;
 import io.lumeo.forecasts.trend.TheilSenLine;
+import io.lumeo.forecasts.trend.TrendModel;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +27,8 @@ public final class Forecaster {
   ///
   /// @param history in any order; samples after `now` come from a wrong clock and are ignored
   /// @param events known abrupt changes of the series, in any order
-  public static ForecastResult forecast(List<TimeSeriesSample> history, List<UsageEvent> events, Instant now) {
+  public static ForecastResult forecast(
+      List<TimeSeriesSample> history, List<UsageEvent> events, Instant now) {
     var samples = usable(history, now);
     var span =
         samples.isEmpty()

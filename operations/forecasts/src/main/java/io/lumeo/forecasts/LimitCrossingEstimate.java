@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// @param early the 10th percentile (P10)
 /// @param likely the median (P50)
 /// @param late the 90th percentile (P90)
-public record LimitCrossingEstimate(@Nullable Instant early, @Nullable Instant likely, @Nullable Instant late) {
+public record LimitCrossingEstimate(
+    @Nullable Instant early, @Nullable Instant likely, @Nullable Instant late) {
   private static final LimitCrossingEstimate NEVER = new LimitCrossingEstimate(null, null, null);
 
   /// Not within two years, or unknown.

@@ -9,12 +9,16 @@ import java.util.Locale;
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
 /// ratio of 2 the pool is full when every volume is half written.
 ///
-/// @param provisionedBytes the sizes of the active thin volumes, over all replicas, without snapshots
+/// @param provisionedBytes the sizes of the active thin volumes, over all replicas, without
+///   snapshots
 /// @param provisionedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
 public record OverProvisioning(
-    long provisionedBytes, long provisionedWithSnapshotsBytes, long sizeBytes, long reachableBytes) {
+    long provisionedBytes,
+    long provisionedWithSnapshotsBytes,
+    long sizeBytes,
+    long reachableBytes) {
   /// Whether a volume may be made, and why not.
   ///
   /// @param reason one sentence; empty when admitted
@@ -35,7 +39,8 @@ public record OverProvisioning(
         provisioned += volume.isSnapshot() ? 0 : bytes;
       }
     }
-    return new OverProvisioning(provisioned, withSnapshots, pool.data().sizeBytes(), reachableBytes);
+    return new OverProvisioning(
+        provisioned, withSnapshots, pool.data().sizeBytes(), reachableBytes);
   }
 
   private static boolean isThin(Volume volume) {

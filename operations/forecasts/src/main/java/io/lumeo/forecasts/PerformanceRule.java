@@ -22,7 +22,8 @@ public sealed interface PerformanceRule {
   ///
   /// @param loads oldest first
   /// @param baseline the current baseline of [DiskRates#iops], or null if unknown
-  Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now);
+  Verdict evaluate(
+      List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now);
 
   /// IOPS fell by a share of the baseline while the device was always busy; lower demand is no
   /// fault.
@@ -40,7 +41,8 @@ public sealed interface PerformanceRule {
     }
 
     @Override
-    public Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
+    public Verdict evaluate(
+        List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
       var missing = dropRatio(loads, baseline, now);
       if (baseline == null || missing <= share) {
         return Verdict.PASSED;
@@ -58,7 +60,8 @@ public sealed interface PerformanceRule {
 
     /// The share of baseline IOPS missing despite demand, 0 to 1; 0 when idle, within the usual
     /// noise, or with too little data.
-    public double dropRatio(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
+    public double dropRatio(
+        List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
       var recent = recent(loads, now);
       if (baseline == null || baseline.median() <= 0 || recent.size() < MIN_SAMPLES) {
         return 0;
@@ -91,7 +94,8 @@ public sealed interface PerformanceRule {
     }
 
     @Override
-    public Verdict evaluate(List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
+    public Verdict evaluate(
+        List<DiskLoadSample> loads, WeeklyBaseline.@Nullable Expectation baseline, Instant now) {
       var since = now.minus(duration);
       var minLatency = Double.POSITIVE_INFINITY;
       for (var load : loads.reversed()) {

@@ -6,7 +6,8 @@ import java.time.Instant;
 /// The aggregate of a series over one period.
 ///
 /// @param last the value at the end of the period
-public record SampleAggregate(Instant start, Duration length, double minimum, double maximum, double last) {
+public record SampleAggregate(
+    Instant start, Duration length, double minimum, double maximum, double last) {
 
   public Instant end() {
     return start.plus(length);

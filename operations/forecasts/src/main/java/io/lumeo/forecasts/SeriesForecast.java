@@ -1,10 +1,10 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.forecasts.trend.Extrapolation;
 import io.lumeo.forecasts.trend.ForecastBacktest;
+import io.lumeo.forecasts.trend.ForecastMethod;
 import io.lumeo.forecasts.trend.PredictionInterval;
 import io.lumeo.forecasts.trend.ResampledSeries;
-import io.lumeo.forecasts.trend.Extrapolation;
-import io.lumeo.forecasts.trend.ForecastMethod;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -86,7 +86,8 @@ public final class SeriesForecast implements ForecastResult {
     var steps = Math.max(0, series.steps(shorter(Duration.between(series.end(), at), MAX_HORIZON)));
     var likely = steps == 0 ? current : extrapolation.at(steps);
     var half = test.spread() * widening(steps);
-    return new PredictionInterval(Math.max(0, likely - half), Math.max(0, likely), Math.max(0, likely + half));
+    return new PredictionInterval(
+        Math.max(0, likely - half), Math.max(0, likely), Math.max(0, likely + half));
   }
 
   @Override

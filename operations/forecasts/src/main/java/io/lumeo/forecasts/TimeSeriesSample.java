@@ -9,7 +9,8 @@ public record TimeSeriesSample(Instant at, double value) {
 
   public TimeSeriesSample {
     if (!Double.isFinite(value)) {
-      throw new IllegalArgumentException("sample value %s at %s is not finite".formatted(value, at));
+      throw new IllegalArgumentException(
+          "sample value %s at %s is not finite".formatted(value, at));
     }
   }
 

@@ -300,10 +300,15 @@ public final class TimeSeriesStore {
   private static int deleteExpired(Handle handle) {
     var oldestMinute =
         oldestKept(
-            handle, SampleResolution.QUARTER_HOUR, (int) SampleResolution.MINUTE.retention().toMinutes() / 15);
+            handle,
+            SampleResolution.QUARTER_HOUR,
+            (int) SampleResolution.MINUTE.retention().toMinutes() / 15);
     var oldestQuarter =
         SampleResolution.DAY.startOf(
-            oldestKept(handle, SampleResolution.QUARTER_HOUR, SampleResolution.QUARTER_HOUR.keptPeriods()));
+            oldestKept(
+                handle,
+                SampleResolution.QUARTER_HOUR,
+                SampleResolution.QUARTER_HOUR.keptPeriods()));
     var oldestDay = oldestKept(handle, SampleResolution.DAY, SampleResolution.DAY.keptPeriods());
     handle.execute("DELETE FROM sample_minute WHERE start < ?", oldestMinute);
     deletePeriods(handle, "sample_quarter", SampleResolution.QUARTER_HOUR, oldestQuarter);
@@ -369,13 +374,14 @@ public final class TimeSeriesStore {
 
   /// A series from `from` (inclusive) to `to` (exclusive) at one resolution, oldest first. Periods
   /// without data are missing.
-  public List<SampleAggregate> history(SeriesKey key, Instant from, Instant to, SampleResolution resolution) {
+  public List<SampleAggregate> history(
+      SeriesKey key, Instant from, Instant to, SampleResolution resolution) {
     return database.read(handle -> select(handle, id(handle, key), from, to, resolution));
   }
 
   /// The history of each series, oldest first and ending with the newest minute, at the [resolution
-  /// that fits][SampleResolution#forRange] `from` or the series' start if later. Costs one read for all
-  /// and up to 2,000 samples of memory each: ask for a few hundred at a time.
+  /// that fits][SampleResolution#forRange] `from` or the series' start if later. Costs one read for
+  /// all and up to 2,000 samples of memory each: ask for a few hundred at a time.
   public Map<SeriesKey, List<TimeSeriesSample>> histories(
       Collection<SeriesKey> keys, Instant from, Instant now) {
     return database.read(handle -> {
@@ -392,7 +398,8 @@ public final class TimeSeriesStore {
     return database.read(handle -> history(handle, id(handle, key), from, now));
   }
 
-  private static List<TimeSeriesSample> history(Handle handle, long series, Instant earliest, Instant now) {
+  private static List<TimeSeriesSample> history(
+      Handle handle, long series, Instant earliest, Instant now) {
     var from = later(earliest, first(handle, series, now));
     var resolution = SampleResolution.forRange(from, now);
     var samples = new ArrayList<TimeSeriesSample>();
@@ -451,7 +458,8 @@ public final class TimeSeriesStore {
     return Math.ceilDiv(at.getEpochSecond(), 60L);
   }
 
-  private static SampleAggregate bucket(ResultSet row, SampleResolution resolution) throws SQLException {
+  private static SampleAggregate bucket(ResultSet row, SampleResolution resolution)
+      throws SQLException {
     return new SampleAggregate(
         Instant.ofEpochSecond(row.getLong(1) * 60),
         resolution.length(),

@@ -81,7 +81,8 @@ public final class WeeklyBaseline {
 
   private static Expectation summarize(List<Double> seen) {
     var values = seen.stream().mapToDouble(Double::doubleValue).toArray();
-    return new Expectation(RobustStatistics.median(values), RobustStatistics.deviation(values), values.length);
+    return new Expectation(
+        RobustStatistics.median(values), RobustStatistics.deviation(values), values.length);
   }
 
   private static int hourOfWeek(ZonedDateTime at) {

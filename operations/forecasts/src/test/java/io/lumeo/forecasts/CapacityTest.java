@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.within;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 
 class CapacityTest {
   private static final Instant NOW = SyntheticUsagePattern.at(90);
-  private static final ForecastResult GROWS = look(SyntheticUsagePattern.LINEAR); // 380 at day 90, 2 a day
+  private static final ForecastResult GROWS =
+      look(SyntheticUsagePattern.LINEAR); // 380 at day 90, 2 a day
   private static final ForecastResult UNKNOWN = Forecaster.forecast(List.of(), List.of(), NOW);
 
   private static ForecastResult look(SyntheticUsagePattern shape) {
@@ -46,7 +47,8 @@ class CapacityTest {
         .extracting(ExhaustionForecast::kind)
         .startsWith(CapacityKind.DATA, CapacityKind.METADATA, CapacityKind.DATA_WITH_GROUP);
     assertThat(dates.getFirst().averted()).isTrue();
-    assertThat(ExhaustionForecast.first(dates).orElseThrow().kind()).isEqualTo(CapacityKind.METADATA);
+    assertThat(ExhaustionForecast.first(dates).orElseThrow().kind())
+        .isEqualTo(CapacityKind.METADATA);
     assertThat(dates)
         .filteredOn(date -> date.kind() == CapacityKind.FILE_SYSTEM)
         .allMatch(date -> date.confidence() == ForecastConfidence.INSUFFICIENT_DATA)
@@ -77,7 +79,8 @@ class CapacityTest {
   private static List<TimeSeriesSample> minutes(double... values) {
     var samples = new ArrayList<TimeSeriesSample>();
     for (var i = 0; i < values.length; i++) {
-      samples.add(new TimeSeriesSample(NOW.minus(Duration.ofMinutes(values.length - 1L - i)), values[i]));
+      samples.add(
+          new TimeSeriesSample(NOW.minus(Duration.ofMinutes(values.length - 1L - i)), values[i]));
     }
     return samples;
   }
@@ -102,7 +105,8 @@ class CapacityTest {
             120660,
             NOW);
     assertThat(burn.bytesPerSecond()).isBetween(1.0, 10.0);
-    assertThat(BurstFillRate.of(minutes(5, 5, 5, 5, 5, 5), 10, NOW)).isEqualTo(new BurstFillRate(0, null));
+    assertThat(BurstFillRate.of(minutes(5, 5, 5, 5, 5, 5), 10, NOW))
+        .isEqualTo(new BurstFillRate(0, null));
     assertThat(BurstFillRate.of(minutes(9, 8, 7, 6, 5, 4), 10, NOW).fillsWithin(Duration.ofDays(1)))
         .isFalse();
     assertThat(BurstFillRate.of(minutes(1, 2, 3), 10, NOW).toFull()).as("too few").isNull();
@@ -112,7 +116,8 @@ class CapacityTest {
 
   @Test
   void aBurstThatEndedFiveMinutesAgoIsNone() {
-    assertThat(BurstFillRate.of(minutes(0, 60, 120, 120, 120, 120, 120), 200, NOW).toFull()).isNotNull();
+    assertThat(BurstFillRate.of(minutes(0, 60, 120, 120, 120, 120, 120), 200, NOW).toFull())
+        .isNotNull();
     assertThat(BurstFillRate.of(minutes(0, 60, 120, 120, 120, 120, 120, 120), 200, NOW).toFull())
         .isNull();
   }
@@ -136,14 +141,18 @@ class CapacityTest {
             inHalfAYear,
             700,
             600,
-            List.of(new CapacityRequirement.Item(GROWS, 500, 380), new CapacityRequirement.Item(UNKNOWN, 100, 50)),
+            List.of(
+                new CapacityRequirement.Item(GROWS, 500, 380),
+                new CapacityRequirement.Item(UNKNOWN, 100, 50)),
             0.2);
     assertThat(purchase.currentBytes()).isEqualTo(700);
     assertThat(purchase.unknown()).isEqualTo(1);
     var least = 600 + (380 + 2 * 180) / 0.8 - 500;
     assertThat(purchase.neededBytes()).isBetween(least * 0.99, least * 1.2);
     assertThat(purchase.missingBytes()).isEqualTo(purchase.neededBytes() - 700);
-    var enough = CapacityRequirement.until(NOW, 900, 600, List.of(new CapacityRequirement.Item(GROWS, 500, 380)), 0);
+    var enough =
+        CapacityRequirement.until(
+            NOW, 900, 600, List.of(new CapacityRequirement.Item(GROWS, 500, 380)), 0);
     assertThat(enough).isEqualTo(new CapacityRequirement(900, 600, 0, 0));
     assertThat(CapacityRequirement.total(List.of(purchase, enough)).missingBytes())
         .as("free space of one group does not help another")
@@ -154,7 +163,9 @@ class CapacityTest {
 
   @Test
   void newItemsStillNeedHeadroom() {
-    assertThat(CapacityRequirement.until(NOW, 100, 100, List.of(new CapacityRequirement.Item(UNKNOWN, 100, 96)), 0.25))
+    assertThat(
+            CapacityRequirement.until(
+                NOW, 100, 100, List.of(new CapacityRequirement.Item(UNKNOWN, 100, 96)), 0.25))
         .isEqualTo(new CapacityRequirement(100, 128, 28, 1));
   }
 
@@ -237,7 +248,9 @@ class CapacityTest {
     var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
     var traits = JsonRecordMapper.with(POOL.traits(), "volumeOptions", List.of(replicas));
     var cluster = JsonRecordMapper.with(POOL, "traits", traits);
-    var twice = JsonRecordMapper.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new RaidLayout(1, 2));
+    var twice =
+        JsonRecordMapper.with(
+            volume("a", Volume.Kind.THIN, 1500, true), "layout", new RaidLayout(1, 2));
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 

@@ -2,8 +2,8 @@ package io.lumeo.forecasts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.forecasts.trend.PredictionInterval;
 import io.lumeo.forecasts.trend.ForecastMethod;
+import io.lumeo.forecasts.trend.PredictionInterval;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The figures of docs/design/forecasts.md: each recorded series is forecast from many days and compared
-/// with what came. `-Drewrite` writes them anew.
+/// The figures of docs/design/forecasts.md: each recorded series is forecast from many days and
+/// compared with what came. `-Drewrite` writes them anew.
 class FiguresTest {
   private static final Path DOCUMENT = RepositoryPaths.path(Path.of("docs/design/forecasts.md"));
   private static final String BEGIN = "<!-- figures: written by FiguresTest with -Drewrite -->\n";
@@ -116,14 +116,25 @@ class FiguresTest {
     for (var day = FIRST_DAY; day <= LAST_DAY; day += 5) {
       var now = SyntheticUsagePattern.at(day);
       var forecast =
-          (SeriesForecast) Forecaster.forecast(shape.samples(SEED, 0, day, DAY), shape.events(day), now);
+          (SeriesForecast)
+              Forecaster.forecast(shape.samples(SEED, 0, day, DAY), shape.events(day), now);
       methods.merge(forecast.method(), 1, Integer::sum);
       totals.get(Total.PUBLISHED).add(forecast.meanAbsoluteError());
       var week = shape.value(SEED, day + 7);
       var month = shape.value(SEED, day + 28);
       totals.get(Total.UNCHANGED).add(Math.abs(week - forecast.current()));
-      compare(totals, Total.WEEK, Total.WEEK_HELD, forecast.at(SyntheticUsagePattern.at(day + 7)), week);
-      compare(totals, Total.MONTH, Total.MONTH_HELD, forecast.at(SyntheticUsagePattern.at(day + 28)), month);
+      compare(
+          totals,
+          Total.WEEK,
+          Total.WEEK_HELD,
+          forecast.at(SyntheticUsagePattern.at(day + 7)),
+          week);
+      compare(
+          totals,
+          Total.MONTH,
+          Total.MONTH_HELD,
+          forecast.at(SyntheticUsagePattern.at(day + 28)),
+          month);
       var full = firstAbove(shape, day);
       if (full != null) {
         var crossing = forecast.reaches(full.limit());
@@ -157,7 +168,11 @@ class FiguresTest {
   }
 
   private static void compare(
-      Map<Total, List<Double>> totals, Total error, Total held, PredictionInterval band, double truth) {
+      Map<Total, List<Double>> totals,
+      Total error,
+      Total held,
+      PredictionInterval band,
+      double truth) {
     totals.get(error).add(Math.abs(truth - band.likely()));
     totals.get(held).add(truth >= band.low() && truth <= band.high() ? 1.0 : 0.0);
   }

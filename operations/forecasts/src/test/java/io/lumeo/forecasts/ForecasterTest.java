@@ -37,11 +37,13 @@ class ForecasterTest {
     assertThat(forecast.meanAbsoluteError()).isLessThan(1.5);
     assertThat(forecast.confidence(400)).isEqualTo(ForecastConfidence.HIGH);
     var crossing = forecast.reaches(400); // day 100
-    assertThat(crossing.likely()).isBetween(SyntheticUsagePattern.at(98), SyntheticUsagePattern.at(102));
+    assertThat(crossing.likely())
+        .isBetween(SyntheticUsagePattern.at(98), SyntheticUsagePattern.at(102));
     assertThat(crossing.early()).isBefore(crossing.likely());
     assertThat(crossing.late()).isAfter(crossing.likely());
     assertThat(crossing.mayOccurWithin(Duration.ofDays(42), SyntheticUsagePattern.at(60))).isTrue();
-    assertThat(crossing.mayOccurWithin(Duration.ofDays(20), SyntheticUsagePattern.at(60))).isFalse();
+    assertThat(crossing.mayOccurWithin(Duration.ofDays(20), SyntheticUsagePattern.at(60)))
+        .isFalse();
   }
 
   @Test
@@ -50,7 +52,10 @@ class ForecasterTest {
     assertThat(forecast.growthPerDay()).isCloseTo(0, within(0.05));
     assertThat(forecast.reaches(500).likely()).isNull();
     assertThat(LimitCrossingEstimate.never().isPredicted()).isFalse();
-    assertThat(LimitCrossingEstimate.never().mayOccurWithin(Duration.ofDays(900), SyntheticUsagePattern.START)).isFalse();
+    assertThat(
+            LimitCrossingEstimate.never()
+                .mayOccurWithin(Duration.ofDays(900), SyntheticUsagePattern.START))
+        .isFalse();
   }
 
   @Test
@@ -97,7 +102,10 @@ class ForecasterTest {
         .singleElement()
         .satisfies(adjustment -> {
           assertThat(adjustment.event())
-              .isEqualTo(new UsageEvent(SyntheticUsagePattern.at(SyntheticUsagePattern.STEP_DAY), UsageEvent.Kind.UNEXPLAINED));
+              .isEqualTo(
+                  new UsageEvent(
+                      SyntheticUsagePattern.at(SyntheticUsagePattern.STEP_DAY),
+                      UsageEvent.Kind.UNEXPLAINED));
           assertThat(adjustment.step()).isCloseTo(80, within(2.5));
         });
   }
@@ -115,7 +123,10 @@ class ForecasterTest {
   @Test
   void newRulesOfYesterdayDoNotLeaveNothing() {
     var samples = SyntheticUsagePattern.LINEAR.samples(3, 0, 60, DAY);
-    var forecast = forecast(samples, List.of(new UsageEvent(SyntheticUsagePattern.at(59), UsageEvent.Kind.NEW_RULES)));
+    var forecast =
+        forecast(
+            samples,
+            List.of(new UsageEvent(SyntheticUsagePattern.at(59), UsageEvent.Kind.NEW_RULES)));
     assertThat(forecast.window()).isEqualTo(Duration.ofDays(60));
   }
 
@@ -137,9 +148,13 @@ class ForecasterTest {
   void reportsInsufficientData() {
     var now = SyntheticUsagePattern.at(0.25);
     var outlook =
-        Forecaster.forecast(SyntheticUsagePattern.LINEAR.samples(1, 0, 0.25, Duration.ofMinutes(5)), List.of(), now);
+        Forecaster.forecast(
+            SyntheticUsagePattern.LINEAR.samples(1, 0, 0.25, Duration.ofMinutes(5)),
+            List.of(),
+            now);
     assertThat(outlook)
-        .isEqualTo(new ForecastResult.InsufficientData(Duration.ofHours(6), 73, Duration.ofHours(12)));
+        .isEqualTo(
+            new ForecastResult.InsufficientData(Duration.ofHours(6), 73, Duration.ofHours(12)));
     assertThat(outlook.reaches(1).isPredicted()).isFalse();
     assertThat(outlook.confidence(1)).isEqualTo(ForecastConfidence.INSUFFICIENT_DATA);
     assertThat(ForecastConfidence.INSUFFICIENT_DATA.text()).isEqualTo("insufficient data");
@@ -156,7 +171,9 @@ class ForecasterTest {
     assertThat(days.horizon()).isEqualTo(Duration.ofHours(60));
     assertThat(days.confidence(1000)).isEqualTo(ForecastConfidence.MEDIUM);
     assertThat(days.growthPerDay()).isCloseTo(2, within(0.5));
-    var minutes = forecast(SyntheticUsagePattern.LINEAR.samples(1, 0, 0.5, Duration.ofMinutes(15)), List.of());
+    var minutes =
+        forecast(
+            SyntheticUsagePattern.LINEAR.samples(1, 0, 0.5, Duration.ofMinutes(15)), List.of());
     assertThat(minutes.window()).isEqualTo(Duration.ofHours(12));
   }
 
@@ -167,7 +184,8 @@ class ForecasterTest {
     samples.add(new TimeSeriesSample(Instant.parse("2099-01-01T00:00:00Z"), 1e9));
     samples.add(new TimeSeriesSample(samples.get(10).at(), samples.get(10).value()));
     Collections.shuffle(samples, new Random(4));
-    var forecast = (SeriesForecast) Forecaster.forecast(samples, List.of(), SyntheticUsagePattern.at(60));
+    var forecast =
+        (SeriesForecast) Forecaster.forecast(samples, List.of(), SyntheticUsagePattern.at(60));
     assertThat(forecast.reaches(900)).isEqualTo(expected.reaches(900));
     assertThat(forecast.from()).isEqualTo(SyntheticUsagePattern.at(60));
   }
@@ -176,8 +194,9 @@ class ForecasterTest {
   void aHoleInTheHistoryIsBridged() {
     var samples =
         SyntheticUsagePattern.LINEAR.samples(2, 0, 90, DAY).stream()
-            .filter(
-                sample -> sample.at().isBefore(SyntheticUsagePattern.at(30)) || sample.at().isAfter(SyntheticUsagePattern.at(55)))
+            .filter(sample ->
+                sample.at().isBefore(SyntheticUsagePattern.at(30))
+                    || sample.at().isAfter(SyntheticUsagePattern.at(55)))
             .toList();
     assertThat(forecast(samples, List.of()).growthPerDay()).isCloseTo(2, within(0.1));
   }
@@ -191,7 +210,8 @@ class ForecasterTest {
     var now = forecast.at(SyntheticUsagePattern.at(120));
     assertThat(now.likely()).isEqualTo(forecast.current());
     assertThat(now.high() - now.low()).isZero();
-    assertThat(forecast.at(SyntheticUsagePattern.at(5000))).isEqualTo(forecast.at(SyntheticUsagePattern.at(120 + 731)));
+    assertThat(forecast.at(SyntheticUsagePattern.at(5000)))
+        .isEqualTo(forecast.at(SyntheticUsagePattern.at(120 + 731)));
   }
 
   @Nightly

@@ -121,14 +121,16 @@ class PerformanceTest {
     var daily = new ArrayList<TimeSeriesSample>();
     for (var day = 0; day < 28; day++) {
       daily.add(new TimeSeriesSample(NOW.minus(Duration.ofDays(day)), day % 2 == 0 ? 10 : 12));
-      daily.add(new TimeSeriesSample(NOW.minus(Duration.ofDays(day)).plus(Duration.ofHours(5)), 99));
+      daily.add(
+          new TimeSeriesSample(NOW.minus(Duration.ofDays(day)).plus(Duration.ofHours(5)), 99));
     }
     var baseline = WeeklyBaseline.learn(daily, ZoneOffset.UTC);
     assertThat(baseline.at(NOW)).isEqualTo(new WeeklyBaseline.Expectation(11, 1.4826, 28));
     assertThat(baseline.at(NOW.plus(Duration.ofHours(2))).samples()).isEqualTo(56);
   }
 
-  private static DiskLoadSample load(int minutesAgo, double iops, double queue, @Nullable Double latency) {
+  private static DiskLoadSample load(
+      int minutesAgo, double iops, double queue, @Nullable Double latency) {
     return new DiskLoadSample(
         NOW.minus(Duration.ofMinutes(minutesAgo)),
         new DiskRates(iops, 0, 0, 0, latency, null, queue, 1));

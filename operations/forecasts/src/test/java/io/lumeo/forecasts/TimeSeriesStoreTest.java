@@ -62,7 +62,8 @@ class TimeSeriesStoreTest {
   private void poll(Instant from, Instant to, Duration step) {
     var polls = new ArrayList<MetricsPoll>();
     for (var at = from; at.isBefore(to); at = at.plus(step)) {
-      polls.add(new MetricsPoll(at, Map.of(DATA, (double) Duration.between(START, at).toMinutes())));
+      polls.add(
+          new MetricsPoll(at, Map.of(DATA, (double) Duration.between(START, at).toMinutes())));
     }
     samples.addAll(polls);
     samples.flush();
@@ -129,7 +130,9 @@ class TimeSeriesStoreTest {
     var days = history(START, day(3), SampleResolution.DAY);
     samples.rollUp(day(2));
     samples.rollUp(day(2).plus(Duration.ofHours(7)));
-    assertThat(history(START, day(3), SampleResolution.QUARTER_HOUR)).isEqualTo(quarters).hasSize(192);
+    assertThat(history(START, day(3), SampleResolution.QUARTER_HOUR))
+        .isEqualTo(quarters)
+        .hasSize(192);
     assertThat(history(START, day(3), SampleResolution.DAY)).isEqualTo(days).hasSize(2);
   }
 
@@ -246,7 +249,9 @@ class TimeSeriesStoreTest {
     samples.rollUp(minute(45));
     assertThat(history(START, minute(45), SampleResolution.QUARTER_HOUR)).hasSize(3);
     try (var reader = StateDatabase.openReadOnly(place())) {
-      assertThat(TimeSeriesStore.openReadOnly(reader).history(DATA, START, minute(60), SampleResolution.MINUTE))
+      assertThat(
+              TimeSeriesStore.openReadOnly(reader)
+                  .history(DATA, START, minute(60), SampleResolution.MINUTE))
           .hasSize(45);
     }
   }
@@ -291,7 +296,8 @@ class TimeSeriesStoreTest {
     }
   }
 
-  private static List<SampleAggregate> model(SortedMap<Long, Double> minutes, SampleResolution resolution) {
+  private static List<SampleAggregate> model(
+      SortedMap<Long, Double> minutes, SampleResolution resolution) {
     var periods = new TreeMap<Long, List<Double>>();
     minutes.forEach((minute, value) ->
         periods.computeIfAbsent(resolution.startOf(minute), any -> new ArrayList<>()).add(value));
@@ -316,7 +322,8 @@ class TimeSeriesStoreTest {
       var values = new HashMap<SeriesKey, Double>();
       for (var volume = 0; volume < 1000; volume++) {
         values.put(
-            new SeriesKey("host", "volume-" + volume, SeriesMetric.DATA_USED), 1e9 * volume + second);
+            new SeriesKey("host", "volume-" + volume, SeriesMetric.DATA_USED),
+            1e9 * volume + second);
       }
       samples.add(new MetricsPoll(START.plusSeconds(second), values));
     }

@@ -47,7 +47,8 @@ final class CronParser {
     var daysOfWeek = field(CronField.DAY_OF_WEEK);
     skipSpaces();
     if (at < text.length()) {
-      throw syntaxError(at, "unexpected text after the fifth field; seconds and years are not supported");
+      throw syntaxError(
+          at, "unexpected text after the fifth field; seconds and years are not supported");
     }
     requirePossibleDate(daysOfMonth, months, dayColumn);
     return new CronSchedule(expression, minutes, hours, daysOfMonth, months, daysOfWeek);
@@ -59,7 +60,8 @@ final class CronParser {
     var meaning = NICKNAMES.get(name);
     if (meaning == null) {
       throw syntaxError(
-          start, "unknown shortcut %s; use %s".formatted(name, String.join(", ", NICKNAMES.keySet())));
+          start,
+          "unknown shortcut %s; use %s".formatted(name, String.join(", ", NICKNAMES.keySet())));
     }
     return new CronParser(expression, meaning, id).schedule();
   }
@@ -153,7 +155,8 @@ final class CronParser {
     if (step > high - low) {
       throw syntaxError(
           start,
-          "a step of %d selects only one value from %d to %d; use that value instead".formatted(step, low, high));
+          "a step of %d selects only one value from %d to %d; use that value instead"
+              .formatted(step, low, high));
     }
     return step;
   }
@@ -168,13 +171,15 @@ final class CronParser {
       var name = text.substring(start, at);
       var value = field.valueOfName(name);
       if (value < 0) {
-        throw syntaxError(start, "%s is not %s; use %s".formatted(name, field.withArticle(), field.allowed()));
+        throw syntaxError(
+            start, "%s is not %s; use %s".formatted(name, field.withArticle(), field.allowed()));
       }
       return end && field == CronField.DAY_OF_WEEK && value == 0 ? 7 : value;
     }
     var value = number(field.withArticle());
     if (value < field.minimum || value > field.maximum) {
-      throw syntaxError(start, "%d is not %s; use %s".formatted(value, field.withArticle(), field.allowed()));
+      throw syntaxError(
+          start, "%d is not %s; use %s".formatted(value, field.withArticle(), field.allowed()));
     }
     return value;
   }

@@ -27,9 +27,11 @@ public sealed interface GrowthDecision {
   /// An extension is needed but impossible.
   ///
   /// @param missingBytes the additional free space needed in the volume group; 0 if space is not
-  ///     the cause
-  /// @param suggestions suggested fixes, one sentence each; no commands, since the system is unknown here
-  record Blocked(long missingBytes, String reason, List<String> suggestions) implements GrowthDecision {}
+  ///   the cause
+  /// @param suggestions suggested fixes, one sentence each; no commands, since the system is
+  ///   unknown here
+  record Blocked(long missingBytes, String reason, List<String> suggestions)
+      implements GrowthDecision {}
 
   /// The storage system auto-extends the object.
   ///
@@ -37,7 +39,10 @@ public sealed interface GrowthDecision {
   /// @param warnings reasons why the system will not extend it
   /// @param exceededLimits the rule's limits that the system's next step would exceed
   record Delegated(
-      String reason, Pool.@Nullable AutoExtendRule settingsToApply, List<String> warnings, List<String> exceededLimits)
+      String reason,
+      Pool.@Nullable AutoExtendRule settingsToApply,
+      List<String> warnings,
+      List<String> exceededLimits)
       implements GrowthDecision {
 
     public Delegated {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param sizeBytes the size of the object, not of a file system on it
 /// @param usage the usage; for a file system, as it reports it
 /// @param limitBytes the inherent size limit (a snapshot store's largest useful size, LVM's 15.81
-///     GiB of metadata), or null
+///   GiB of metadata), or null
 /// @param backingSpace the space available for extension
 /// @param lastGrownAt the time of the last extension, or null
 /// @param fillBytesPerHour the recent fill rate, at least 0, or null if unknown

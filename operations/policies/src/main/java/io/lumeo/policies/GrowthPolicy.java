@@ -91,7 +91,8 @@ public final class GrowthPolicy {
   }
 
   private String delegatedReason() {
-    return "%s is %s full; extension is delegated to the storage system".formatted(inputs.name(), fill());
+    return "%s is %s full; extension is delegated to the storage system"
+        .formatted(inputs.name(), fill());
   }
 
   /// The self-extension settings that a pool needs to follow the rule, or null. A system with its
@@ -115,20 +116,24 @@ public final class GrowthPolicy {
   private List<String> exceededLimits(Pool.AutoExtendRule autoExtend) {
     var exceededLimits = new ArrayList<String>();
     var step =
-        ByteMath.roundUp(ByteMath.percent(inputs.sizeBytes(), autoExtend.stepPercent()), space.unitBytes());
+        ByteMath.roundUp(
+            ByteMath.percent(inputs.sizeBytes(), autoExtend.stepPercent()), space.unitBytes());
     var next = ByteMath.plus(inputs.sizeBytes(), step);
     var maximum = rule.maximumBytes();
     if (maximum != null && next > maximum && autoExtend.maximumBytes() == null) {
       exceededLimits.add(
           ("the next auto-extend step grows it to %s, above its maximum of %s, which the"
-              + " storage system does not enforce")
-              .formatted(HumanFormat.approximateBytes(next), HumanFormat.approximateBytes(maximum)));
+                  + " storage system does not enforce")
+              .formatted(
+                  HumanFormat.approximateBytes(next), HumanFormat.approximateBytes(maximum)));
     }
     var cost = cost(next);
     if (cost > space.freeBytes()) {
       exceededLimits.add(
           "the next auto-extend step needs %s, but the volume group has %s free; add a device"
-              .formatted(HumanFormat.approximateBytes(cost), HumanFormat.approximateBytes(space.freeBytes())));
+              .formatted(
+                  HumanFormat.approximateBytes(cost),
+                  HumanFormat.approximateBytes(space.freeBytes())));
     } else if (cost > available(0)) {
       exceededLimits.add(
           "the next auto-extend step needs %s and would use the reserve of %s"
@@ -151,7 +156,9 @@ public final class GrowthPolicy {
       return new NoAction(
           "%s, but it was extended %s ago; the cool-down ends in %s"
               .formatted(
-                  trigger, HumanFormat.duration(rule.coolDown().minus(wait)), HumanFormat.duration(wait)));
+                  trigger,
+                  HumanFormat.duration(rule.coolDown().minus(wait)),
+                  HumanFormat.duration(wait)));
     }
     return grow(trigger);
   }
@@ -193,7 +200,10 @@ public final class GrowthPolicy {
     if (size > 0 && isFullWithin(rule.leadTime())) {
       return "%s is %s full and may be full in %s, within %s"
           .formatted(
-              inputs.name(), fill(), HumanFormat.duration(timeToFull()), HumanFormat.duration(rule.leadTime()));
+              inputs.name(),
+              fill(),
+              HumanFormat.duration(timeToFull()),
+              HumanFormat.duration(rule.leadTime()));
     }
     return null;
   }
@@ -229,7 +239,8 @@ public final class GrowthPolicy {
     var size = inputs.sizeBytes();
     var step = step();
     var steps = Math.max(1, ByteMath.ceilDiv(shortOfThreshold(0), step));
-    var fast = Math.min(ByteMath.ceilDiv(shortOfThreshold(inflow()), step), steps + MAX_EXTRA_STEPS);
+    var fast =
+        Math.min(ByteMath.ceilDiv(shortOfThreshold(inflow()), step), steps + MAX_EXTRA_STEPS);
     var wanted = ByteMath.plus(size, ByteMath.times(step, Math.max(steps, fast)));
     var maxBytes = maxBytes();
     if (maxBytes - size < unit) {
@@ -241,7 +252,8 @@ public final class GrowthPolicy {
 
   private long step() {
     return Math.max(
-        space.unitBytes(), ByteMath.roundUp(rule.step().toBytes(inputs.sizeBytes()), space.unitBytes()));
+        space.unitBytes(),
+        ByteMath.roundUp(rule.step().toBytes(inputs.sizeBytes()), space.unitBytes()));
   }
 
   /// The growth needed to stay under the threshold after `more` is written.
@@ -270,10 +282,13 @@ public final class GrowthPolicy {
                   HumanFormat.approximateBytes(
                       inputs.fillBytesPerHour() == null ? 0 : inputs.fillBytesPerHour())));
     } else if (steps > 1) {
-      stepDetails.append("; %d steps of %s bring it below the threshold".formatted(steps, rule.step().format()));
+      stepDetails.append(
+          "; %d steps of %s bring it below the threshold".formatted(steps, rule.step().format()));
     }
     if (wanted > maxBytes) {
-      stepDetails.append("; capped at its maximum of ").append(HumanFormat.approximateBytes(maxBytes));
+      stepDetails
+          .append("; capped at its maximum of ")
+          .append(HumanFormat.approximateBytes(maxBytes));
     }
     return stepDetails.toString();
   }
@@ -298,7 +313,8 @@ public final class GrowthPolicy {
         });
     return new Blocked(
         0,
-        "%s, and is at its maximum of %s".formatted(trigger, HumanFormat.approximateBytes(maxBytes)),
+        "%s, and is at its maximum of %s"
+            .formatted(trigger, HumanFormat.approximateBytes(maxBytes)),
         List.copyOf(help));
   }
 
@@ -313,7 +329,10 @@ public final class GrowthPolicy {
     }
     var shortage =
         "the volume group has %s free beyond its reserve of %s, but needs %s"
-            .formatted(HumanFormat.approximateBytes(available), rule.reserve().format(), HumanFormat.approximateBytes(cost));
+            .formatted(
+                HumanFormat.approximateBytes(available),
+                rule.reserve().format(),
+                HumanFormat.approximateBytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
       return new AddDevices(devices, "%s; %s".formatted(reason, shortage));
@@ -324,13 +343,15 @@ public final class GrowthPolicy {
           size,
           less,
           cost(less),
-          "%s; cannot reach %s because %s".formatted(reason, HumanFormat.approximateBytes(to), shortage));
+          "%s; cannot reach %s because %s"
+              .formatted(reason, HumanFormat.approximateBytes(to), shortage));
     }
     return new Blocked(
         cost - available,
         "%s; %s".formatted(reason, shortage),
         List.of(
-            "add a device of at least %s to the volume group".formatted(HumanFormat.approximateBytes(cost - available)),
+            "add a device of at least %s to the volume group"
+                .formatted(HumanFormat.approximateBytes(cost - available)),
             "list spare devices in the growth rule",
             "delete unneeded volumes in the volume group"));
   }
@@ -363,7 +384,8 @@ public final class GrowthPolicy {
       }
       // The group's own metadata takes a unit of each device.
       var usable =
-          ByteMath.roundDown(Math.max(0, device.sizeBytes() - space.unitBytes()), space.unitBytes());
+          ByteMath.roundDown(
+              Math.max(0, device.sizeBytes() - space.unitBytes()), space.unitBytes());
       if (usable > 0) {
         added = ByteMath.plus(added, usable);
         devices.add(device.path());

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param step the positive increment; a percentage refers to the current size
 /// @param maximumBytes the maximum size, or null for none
 /// @param coolDown the minimum time between extensions, unless space would run out first; at least
-///     0
+///   0
 /// @param reserve the space always left free; a percentage refers to the volume group's size
 /// @param leadTime extend below the threshold if space may run out within this time; at least 0
 public record GrowthRule(
@@ -31,7 +31,8 @@ public record GrowthRule(
   }
 
   public GrowthRule {
-    var step0 = step.equals(new SizeOrPercent.Bytes(0)) || step.equals(new SizeOrPercent.Percent(0));
+    var step0 =
+        step.equals(new SizeOrPercent.Bytes(0)) || step.equals(new SizeOrPercent.Percent(0));
     if (thresholdPercent < 1 || thresholdPercent > 99 || step0) {
       throw new IllegalArgumentException(
           "invalid step %s or threshold %d %%: expected a step above 0 and a threshold of 1 to 99"

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param id the permanent policy id, 1 to 63 of `a-z0-9._-`
 /// @param zone the schedule's time zone
 /// @param jitter the maximum delay of a run, at least 0; the delay depends only on the id and the
-///     instant, and never reaches the next run
+///   instant, and never reaches the next run
 /// @param catchUp how late a missed run may start, at least 0; null for one period
 public record JobSchedule(
     String id, CronSchedule schedule, ZoneId zone, Duration jitter, @Nullable Duration catchUp) {
@@ -58,7 +58,8 @@ public record JobSchedule(
     }
     var period = period(scheduled);
     var maxDelay = jitter.compareTo(period) < 0 ? jitter : period;
-    var late = StableHash.below(id + "@" + scheduled.toEpochMilli(), Math.max(1, maxDelay.toMillis()));
+    var late =
+        StableHash.below(id + "@" + scheduled.toEpochMilli(), Math.max(1, maxDelay.toMillis()));
     return scheduled.plusMillis(late);
   }
 

@@ -25,6 +25,7 @@ public final class MetadataSizeEstimator {
     var minimum = ByteMath.times(data.sizeBytes() / pool.unitBytes(), MIN_BYTES_PER_CHUNK);
     return data.ratio() < MIN_USAGE_TO_PROJECT
         ? minimum
-        : Math.max(minimum, ByteMath.scale(metadata.usedBytes(), data.sizeBytes(), data.usedBytes()));
+        : Math.max(
+            minimum, ByteMath.scale(metadata.usedBytes(), data.sizeBytes(), data.usedBytes()));
   }
 }

@@ -17,7 +17,7 @@ final class PolicyIdValidator {
     if (!isValid(id)) {
       throw new IllegalArgumentException(
           ("invalid policy id \"%s\": expected 1 to 63 of a-z, 0-9, dot, dash and"
-              + " underscore, starting with a letter or digit")
+                  + " underscore, starting with a letter or digit")
               .formatted(id));
     }
     return id;

@@ -34,7 +34,8 @@ public record PollInterval(Duration interval, String reason) {
       wanted =
           new PollInterval(
               affordable,
-              "a poll takes %d ms, and polling is limited to 1 %% of the time".formatted(lastCost.toMillis()));
+              "a poll takes %d ms, and polling is limited to 1 %% of the time"
+                  .formatted(lastCost.toMillis()));
     }
     if (wanted.interval().compareTo(minimum) < 0) {
       return new PollInterval(minimum, wanted.reason());

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// The attributes of a snapshot that retention uses.
 ///
 /// @param volume the uuid of the source volume, from the snapshot's tag, since the system's origin
-///     field is not a stable identity
+///   field is not a stable identity
 /// @param createdAt the creation time, or null if unknown
 /// @param owner the id of the policy that created it, or null
 /// @param holds the names of its holds

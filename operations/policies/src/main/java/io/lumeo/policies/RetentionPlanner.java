@@ -30,7 +30,7 @@ public final class RetentionPlanner {
   ///
   /// @param snapshots all snapshots; those of other owners are kept, with a reason
   /// @param clockJump the recent jump of the wall clock against a monotonic clock, in either
-  ///     direction; zero if none
+  ///   direction; zero if none
   public static RetentionPlan plan(
       Collection<RetentionCandidate> snapshots,
       RetentionPolicy policy,
@@ -89,7 +89,7 @@ public final class RetentionPlanner {
     return count < policy.limit()
         ? null
         : ("policy %s has %d snapshots of volume %s and its limit is %d; find out why"
-            + " they are not deleted, or raise the limit")
+                + " they are not deleted, or raise the limit")
             .formatted(policy.id(), count, volume, policy.limit());
   }
 
@@ -114,7 +114,11 @@ public final class RetentionPlanner {
 
     private record Candidate(RetentionCandidate snapshot, ZonedDateTime time) {}
 
-    VolumePass(RetentionPolicy policy, Instant now, Duration clockJump, List<RetentionCandidate> snapshots) {
+    VolumePass(
+        RetentionPolicy policy,
+        Instant now,
+        Duration clockJump,
+        List<RetentionCandidate> snapshots) {
       this.policy = policy;
       this.now = now;
       this.clockJump = clockJump;
@@ -239,7 +243,16 @@ public final class RetentionPlanner {
         } else if (taken.add(key)) {
           keep(
               candidate.snapshot(),
-              which + " of " + label + " (" + rank + " of " + count + " " + bucket.configKey() + ")");
+              which
+                  + " of "
+                  + label
+                  + " ("
+                  + rank
+                  + " of "
+                  + count
+                  + " "
+                  + bucket.configKey()
+                  + ")");
         } else {
           drop(candidate.snapshot(), "not the " + which + " of " + label);
         }
@@ -280,7 +293,8 @@ public final class RetentionPlanner {
       }
       var moved =
           "the clock moved by %s, more than %s"
-              .formatted(HumanFormat.duration(clockJump), HumanFormat.duration(policy.clockLimit()));
+              .formatted(
+                  HumanFormat.duration(clockJump), HumanFormat.duration(policy.clockLimit()));
       var spared = 0;
       for (var snapshot : snapshots) {
         if (!isKept(snapshot)) {

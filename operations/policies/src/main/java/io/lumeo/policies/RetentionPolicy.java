@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param id the owning policy; other snapshots are never touched
 /// @param zone the time zone of period boundaries
 /// @param buckets for each period type, the number of recent non-empty periods that keep one
-///     snapshot; each at least 1
+///   snapshot; each at least 1
 /// @param pick which snapshot of a period is kept
 /// @param last the number of newest snapshots kept regardless of age, at least 0
 /// @param within snapshots younger than this are kept; may be null
@@ -79,7 +79,8 @@ public record RetentionPolicy(
 
   /// The newest of 7 days, 4 weeks and 12 months in UTC, and never fewer than 2.
   public static RetentionPolicy defaults(String id) {
-    return of(id, Map.of(RetentionPeriod.DAY, 7, RetentionPeriod.WEEK, 4, RetentionPeriod.MONTH, 12));
+    return of(
+        id, Map.of(RetentionPeriod.DAY, 7, RetentionPeriod.WEEK, 4, RetentionPeriod.MONTH, 12));
   }
 
   /// Keeps the newest snapshot of the given periods in UTC, and at least 2.

@@ -26,11 +26,11 @@ public final class ScheduledRunPlanner {
 
   private ScheduledRunPlanner() {}
 
-  /// Returns the decision at `now`. Call it at [SchedulingDecision#nextDueAt] or more often; handled runs
-  /// are not planned again.
+  /// Returns the decision at `now`. Call it at [SchedulingDecision#nextDueAt] or more often;
+  /// handled runs are not planned again.
   ///
   /// @param handledUpTo the value from the previous decision; for a new policy, when it was first
-  ///     seen
+  ///   seen
   /// @param started tests whether the run of a scheduled instant was ever started
   public static SchedulingDecision plan(
       JobSchedule timetable, Instant handledUpTo, Predicate<Instant> started, Instant now) {
@@ -92,7 +92,8 @@ public final class ScheduledRunPlanner {
     return Optional.of(new SkippedRuns(first, last, missed, more, reason));
   }
 
-  private static Optional<SkippedRuns> tooLate(JobSchedule timetable, Instant scheduled, Instant now) {
+  private static Optional<SkippedRuns> tooLate(
+      JobSchedule timetable, Instant scheduled, Instant now) {
     var late = Duration.between(timetable.dueAt(scheduled), now);
     var catchUp = timetable.catchUp();
     if (catchUp == null || late.compareTo(catchUp) <= 0 || late.compareTo(ON_TIME_TOLERANCE) <= 0) {
@@ -100,7 +101,10 @@ public final class ScheduledRunPlanner {
     }
     var reason =
         "the run of %s is %s late, beyond the catch-up window of %s"
-            .formatted(timetable.format(scheduled), HumanFormat.duration(late), HumanFormat.duration(catchUp));
+            .formatted(
+                timetable.format(scheduled),
+                HumanFormat.duration(late),
+                HumanFormat.duration(catchUp));
     return Optional.of(new SkippedRuns(scheduled, scheduled, 1, false, reason));
   }
 }

@@ -62,7 +62,8 @@ public final class SnapshotAdmissionChecker {
     return new Admitted();
   }
 
-  /// Returns whether data usage, rather than metadata usage, makes [#checkThin] reject a writable pool.
+  /// Returns whether data usage, rather than metadata usage, makes [#checkThin] reject a writable
+  /// pool.
   public static boolean isDataOverThreshold(Pool pool) {
     return isOver(pool.data(), thresholdPercent(pool));
   }
@@ -87,9 +88,14 @@ public final class SnapshotAdmissionChecker {
       String resource, Pool pool, SpaceUsage usage, int threshold, String enforcer) {
     return new Refused(
         ("pool %s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
-            + " rejects new snapshots")
+                + " rejects new snapshots")
             .formatted(
-                pool.name(), resource, HumanFormat.percent(usage.ratio()), threshold, enforcer, enforcer),
+                pool.name(),
+                resource,
+                HumanFormat.percent(usage.ratio()),
+                threshold,
+                enforcer,
+                enforcer),
         List.of("extend the pool's " + resource, "delete snapshots", "raise the threshold"));
   }
 
@@ -98,7 +104,7 @@ public final class SnapshotAdmissionChecker {
   ///
   /// @param trashed the pool's snapshots in the trash; they are deleted before live ones
   /// @param snapshots all snapshots of the volume; only unused ones owned by `policy` are proposed
-  ///     for deletion
+  ///   for deletion
   public static AdmissionDecision checkMinimumFree(
       SpaceUsage usage,
       MinFreeSpaceRule rule,
@@ -125,7 +131,8 @@ public final class SnapshotAdmissionChecker {
         ? new Refused(
             reason + ", and no snapshot can be deleted",
             List.of("extend the pool", "release holds, or lower minKeep"))
-        : new DeleteFirst(oldest, reason + "; " + oldest.name() + " is the oldest deletable snapshot");
+        : new DeleteFirst(
+            oldest, reason + "; " + oldest.name() + " is the oldest deletable snapshot");
   }
 
   private static @Nullable RetentionCandidate oldestInTrash(
@@ -170,11 +177,16 @@ public final class SnapshotAdmissionChecker {
   /// @param group the volume group's usage
   /// @param reserve the space to leave free in the volume group
   public static AdmissionDecision checkClassic(
-      String volume, int existing, int limit, long storeBytes, SpaceUsage group, SizeOrPercent reserve) {
+      String volume,
+      int existing,
+      int limit,
+      long storeBytes,
+      SpaceUsage group,
+      SizeOrPercent reserve) {
     if (existing >= limit) {
       return new Refused(
           ("%s has %d classic snapshots; one more would turn each first write to a block"
-              + " into %d writes")
+                  + " into %d writes")
               .formatted(volume, existing, existing + 2),
           List.of("delete an older one", "use a thin volume", "raise the limit of " + limit));
     }
@@ -187,7 +199,8 @@ public final class SnapshotAdmissionChecker {
                   HumanFormat.approximateBytes(storeBytes),
                   HumanFormat.approximateBytes(Math.max(0, left)),
                   reserve.format()),
-          List.of("add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left))));
+          List.of(
+              "add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left))));
     }
     return new Admitted();
   }

@@ -14,7 +14,7 @@ public record SnapshotStoreSize(long bytes, String reason) {
   /// Sizes a store from its origin's change rate.
   ///
   /// @param originBytes the origin's size, which is the upper bound apart from a table that LVM
-  ///     adds
+  ///   adds
   /// @param changedBytesPerHour the bytes first overwritten per hour, or null if not measured yet
   /// @param lifetime the snapshot's expected lifetime
   /// @param safetyPercent the safety factor, at least 100
@@ -46,7 +46,8 @@ public record SnapshotStoreSize(long bytes, String reason) {
                 safetyPercent / 100.0));
   }
 
-  private static SnapshotStoreSize clamped(long wanted, long originBytes, long unitBytes, String reason) {
+  private static SnapshotStoreSize clamped(
+      long wanted, long originBytes, long unitBytes, String reason) {
     var maximum = Math.max(unitBytes, ByteMath.roundUp(originBytes, unitBytes));
     var minimum = Math.max(1, ByteMath.percent(originBytes, MIN_PERCENT));
     if (wanted >= maximum) {

@@ -53,7 +53,8 @@ public final class SnapshotTags {
 
   /// Adds the name and permission with which a policy's snapshot is created, for [#isModified]. The
   /// tags of other snapshots are returned unchanged.
-  public static SortedSet<String> withCreationTags(SortedSet<String> tags, String name, boolean readOnly) {
+  public static SortedSet<String> withCreationTags(
+      SortedSet<String> tags, String name, boolean readOnly) {
     var all = new TreeSet<>(tags);
     if (VolumeTags.hasPolicy(tags)) {
       all.removeIf(tag -> tag.startsWith(NAME));

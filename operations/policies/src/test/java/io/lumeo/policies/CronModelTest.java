@@ -59,7 +59,8 @@ class CronModelTest {
     assertThat(DistinctTimeZones.all()).hasSizeGreaterThan(590);
     assertThat(DistinctTimeZones.distinct()).hasSizeGreaterThan(60);
     for (var name : List.of("US/Eastern", "Asia/Kolkata", "Europe/Vienna", "Pacific/Apia")) {
-      assertThat(DistinctTimeZones.distinct()).contains(DistinctTimeZones.representative(ZoneId.of(name)));
+      assertThat(DistinctTimeZones.distinct())
+          .contains(DistinctTimeZones.representative(ZoneId.of(name)));
     }
   }
 

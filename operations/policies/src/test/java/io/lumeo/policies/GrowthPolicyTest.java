@@ -99,7 +99,8 @@ class GrowthPolicyTest {
     var capped = rule(RULE.step(), 110 * GIB, RULE.reserve());
     assertThat(grow(decide(pool(100, 85).rule(capped))))
         .returns(110 * GIB, Grow::toBytes)
-        .satisfies(grow -> assertThat(grow.reason()).endsWith("; capped at its maximum of 110 GiB"));
+        .satisfies(
+            grow -> assertThat(grow.reason()).endsWith("; capped at its maximum of 110 GiB"));
     assertThat(decide(pool(110, 105).rule(capped)))
         .isEqualTo(
             new Blocked(
@@ -144,7 +145,8 @@ class GrowthPolicyTest {
         .as("it grows no more")
         .isZero();
     assertThat(bytesForNextStep(delegated())).isZero();
-    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
+    var metadata =
+        pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
     assertThat(bytesForNextStep(metadata.spareMetadata(GIB))).isEqualTo(52 * GIB);
   }
 
@@ -175,7 +177,8 @@ class GrowthPolicyTest {
 
   @Test
   void metadataSpareGrowsToo() {
-    var metadata = pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
+    var metadata =
+        pool(1, 1).target(GrowthTarget.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
     assertThat(grow(decide(metadata.spareMetadata(GIB))))
         .returns(2 * GIB, Grow::toBytes)
         .returns(2 * GIB, Grow::allocatedBytes);
@@ -206,7 +209,8 @@ class GrowthPolicyTest {
                 "vg0/web-nightly is 80 % full, at or over 80 %, and is at its maximum of 10 GiB",
                 List.of("delete the snapshot before it is lost, or take a newer one")));
     assertThat(decide(store.health(new HealthStatus(HealthStatus.State.INVALID, "it overflowed"))))
-        .isEqualTo(new NoAction("vg0/web-nightly has overflowed; extending it would not recover it"));
+        .isEqualTo(
+            new NoAction("vg0/web-nightly has overflowed; extending it would not recover it"));
   }
 
   @Test
@@ -226,7 +230,9 @@ class GrowthPolicyTest {
 
   @Test
   void failedPoolIsNotExtended() {
-    var broken = pool(100, 90).health(new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata is full"));
+    var broken =
+        pool(100, 90)
+            .health(new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata is full"));
     assertThat(decide(broken))
         .isEqualTo(
             new Blocked(
@@ -234,7 +240,9 @@ class GrowthPolicyTest {
                 "vg0/pool0 cannot be modified: its metadata is full",
                 List.of("repair it first; see the manual")));
     // Growing is what brings this one back.
-    assertThat(decide(pool(100, 100).health(new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "full"))))
+    assertThat(
+            decide(
+                pool(100, 100).health(new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "full"))))
         .isInstanceOf(Grow.class);
   }
 
@@ -247,7 +255,9 @@ class GrowthPolicyTest {
                 0,
                 "vg0/pool0 is already auto-extended by the storage system at 70 % and"
                     + " would be extended twice",
-                List.of("set the growth mode to delegate", "disable auto-extend in the storage system")));
+                List.of(
+                    "set the growth mode to delegate",
+                    "disable auto-extend in the storage system")));
     var asleep = new Pool.AutoExtendRule(70, 20, false, null);
     assertThat(decide(pool(100, 90).extendsItself(asleep))).isInstanceOf(Grow.class);
   }
@@ -257,7 +267,8 @@ class GrowthPolicyTest {
     assertThat(decide(delegated().extendsItself(new Pool.AutoExtendRule(80, 20, true, null))))
         .isEqualTo(
             new Delegated(
-                "vg0/pool0 is 90 % full; extension is delegated to the storage system", null, List.of(), List.of()));
+                "vg0/pool0 is 90 % full; extension is delegated to the storage system",
+                null, List.of(), List.of()));
   }
 
   @Test
@@ -265,7 +276,8 @@ class GrowthPolicyTest {
     assertThat(decide(delegated().target(GrowthTarget.SNAPSHOT_STORE)))
         .isEqualTo(
             new Delegated(
-                "vg0/pool0 is 90 % full; extension is delegated to the storage system", null, List.of(), List.of()));
+                "vg0/pool0 is 90 % full; extension is delegated to the storage system",
+                null, List.of(), List.of()));
   }
 
   @Test
@@ -340,11 +352,15 @@ class GrowthPolicyTest {
 
   @Test
   void rejectsInvalidRule() {
-    assertThatThrownBy(() -> step(new SizeOrPercent.Bytes(0))).hasMessageContaining("a step above 0");
-    assertThatThrownBy(() -> step(new SizeOrPercent.Percent(0))).hasMessageContaining("a step above 0");
+    assertThatThrownBy(() -> step(new SizeOrPercent.Bytes(0)))
+        .hasMessageContaining("a step above 0");
+    assertThatThrownBy(() -> step(new SizeOrPercent.Percent(0)))
+        .hasMessageContaining("a step above 0");
     assertThatThrownBy(() -> rule(RULE.step(), 0L, RULE.reserve())).hasMessageContaining("maximum");
-    assertThatThrownBy(() -> new SizeOrPercent.Bytes(-1)).hasMessageContaining("must not be negative");
-    assertThatThrownBy(() -> new SizeOrPercent.Percent(1001)).hasMessageContaining("between 0 and 1000");
+    assertThatThrownBy(() -> new SizeOrPercent.Bytes(-1))
+        .hasMessageContaining("must not be negative");
+    assertThatThrownBy(() -> new SizeOrPercent.Percent(1001))
+        .hasMessageContaining("between 0 and 1000");
     assertThat(GrowthRule.defaults(GrowthTarget.POOL_METADATA).thresholdPercent()).isEqualTo(70);
   }
 
@@ -458,7 +474,8 @@ class GrowthPolicyTest {
     return rule(step, null, RULE.reserve());
   }
 
-  private static GrowthRule rule(SizeOrPercent step, @Nullable Long maximum, SizeOrPercent reserve) {
+  private static GrowthRule rule(
+      SizeOrPercent step, @Nullable Long maximum, SizeOrPercent reserve) {
     return new GrowthRule(
         GrowthRule.Mode.MANAGED, 80, step, maximum, RULE.coolDown(), reserve, RULE.leadTime());
   }

@@ -32,7 +32,8 @@ class PollIntervalTest {
     assertThat(choose(Duration.ofDays(3), 400))
         .isEqualTo(
             new PollInterval(
-                Duration.ofSeconds(40), "a poll takes 400 ms, and polling is limited to 1 % of the time"));
+                Duration.ofSeconds(40),
+                "a poll takes 400 ms, and polling is limited to 1 % of the time"));
     assertThat(choose(Duration.ofDays(3), 4000).interval()).isEqualTo(Duration.ofMinutes(1));
     assertThat(choose(Duration.ofMinutes(2), 4000).interval()).isEqualTo(Duration.ofSeconds(6));
   }

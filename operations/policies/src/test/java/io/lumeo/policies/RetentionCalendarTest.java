@@ -49,7 +49,8 @@ class RetentionCalendarTest {
     var policy = RetentionPolicy.of("p", Map.of(RetentionPeriod.DAY, 2)).withZone(zone);
 
     var days =
-        RetentionCalendar.of(JobSchedule.of("p", "0 1 * * *").withZone(zone), policy, MONDAY, 2).days();
+        RetentionCalendar.of(JobSchedule.of("p", "0 1 * * *").withZone(zone), policy, MONDAY, 2)
+            .days();
 
     assertThat(days.getFirst().date()).isEqualTo("2026-03-03");
     assertThat(days.getFirst().kept().getFirst().at()).isEqualTo("2026-03-02T17:00:00Z");

@@ -3,8 +3,8 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.RetentionPolicy.Pick;
-import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestRepetitions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

@@ -3,8 +3,8 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.policies.RetentionPolicy.Pick;
 import io.lumeo.policies.RetentionCandidate.State;
+import io.lumeo.policies.RetentionPolicy.Pick;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -87,7 +87,8 @@ class RetentionPlannerTest {
     var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 10));
     var utc = RetentionPlanner.plan(List.of(winter, change), policy, NOW.plus(Duration.ofDays(30)));
     var berlin =
-        RetentionPlanner.plan(List.of(winter, change), policy.withZone(BERLIN), NOW.plus(Duration.ofDays(30)));
+        RetentionPlanner.plan(
+            List.of(winter, change), policy.withZone(BERLIN), NOW.plus(Duration.ofDays(30)));
     assertThat(reasons(utc, "winter")).containsExactly("newest of day 2026-03-28 (2 of 10 daily)");
     assertThat(reasons(utc, "change")).containsExactly("newest of day 2026-03-29 (1 of 10 daily)");
     assertThat(reasons(berlin, "winter"))
@@ -103,7 +104,8 @@ class RetentionPlannerTest {
     var second = snapshot("second", "2026-10-25T01:15:00Z");
     var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.HOUR, 24)).withZone(BERLIN);
     var plan =
-        RetentionPlanner.plan(List.of(first, second), policy, Instant.parse("2026-10-25T12:00:00Z"));
+        RetentionPlanner.plan(
+            List.of(first, second), policy, Instant.parse("2026-10-25T12:00:00Z"));
     assertThat(reasons(plan, "first"))
         .containsExactly("newest of hour 2026-10-25T02+02:00 (2 of 24 hourly)");
     assertThat(reasons(plan, "second"))
@@ -129,7 +131,9 @@ class RetentionPlannerTest {
   void aPauseCostsNoDailyBecauseDaysThatHaveNoneAreNotCounted() {
     var snapshots = new ArrayList<>(daily(LocalDate.parse("2026-01-01"), 10));
     snapshots.add(snapshot("after", "2026-03-19T02:00:00Z"));
-    var plan = RetentionPlanner.plan(snapshots, RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7)), NOW);
+    var plan =
+        RetentionPlanner.plan(
+            snapshots, RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7)), NOW);
     assertThat(names(plan.kept()))
         .containsExactly(
             "after",
@@ -144,7 +148,8 @@ class RetentionPlannerTest {
   /// Report 22: quarterly, and so many of a year.
   @Test
   void quartersAndYearsAreBucketsToo() {
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.QUARTER, 3, RetentionPeriod.YEAR, 2));
+    var policy =
+        RetentionPolicy.of("nightly", Map.of(RetentionPeriod.QUARTER, 3, RetentionPeriod.YEAR, 2));
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2023-01-01"), 1174), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-19", "2025-12-31", "2025-09-30");
     assertThat(reasons(plan, "2025-12-31"))
@@ -168,7 +173,8 @@ class RetentionPlannerTest {
 
   @Test
   void theOldestOfABucketIsKeptWhenThatIsWanted() {
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.MONTH, 2)).withPick(Pick.OLDEST);
+    var policy =
+        RetentionPolicy.of("nightly", Map.of(RetentionPeriod.MONTH, 2)).withPick(Pick.OLDEST);
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2026-01-01"), 78), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-01", "2026-02-01");
     assertThat(reasons(plan, "2026-03-01"))
@@ -189,7 +195,8 @@ class RetentionPlannerTest {
             NOW);
     assertThat(names(plan.deletions())).containsExactly("called-quite-differently");
     assertThat(reasons(plan, "nightly-2026-03-01")).containsExactly("it belongs to policy hourly");
-    assertThat(reasons(plan, "nightly-2026-03-02")).containsExactly("it was not created by a policy");
+    assertThat(reasons(plan, "nightly-2026-03-02"))
+        .containsExactly("it was not created by a policy");
   }
 
   /// Report 23: snapshots went on being made when deleting them failed.

@@ -85,7 +85,8 @@ class ScheduledRunPlannerTest {
   @Test
   void zeroCatchUpStillRunsOnTime() {
     var never =
-        new JobSchedule("nightly", NIGHTLY.schedule(), NIGHTLY.zone(), Duration.ZERO, Duration.ZERO);
+        new JobSchedule(
+            "nightly", NIGHTLY.schedule(), NIGHTLY.zone(), Duration.ZERO, Duration.ZERO);
     assertThat(plan(never, MONDAY, TUESDAY.plusSeconds(20)).run()).isNotNull();
     assertThat(plan(never, MONDAY, TUESDAY.plusSeconds(90)).run()).isNull();
   }

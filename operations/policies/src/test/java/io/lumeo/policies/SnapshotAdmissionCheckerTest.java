@@ -33,14 +33,17 @@ class SnapshotAdmissionCheckerTest {
 
   @Test
   void admitsPoolWithFreeSpace() {
-    assertThat(SnapshotAdmissionChecker.checkThin(pool(50, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
-    assertThat(SnapshotAdmissionChecker.checkThin(pool(100, 10, null, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(50, 10, null, HealthStatus.ok())))
+        .isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(100, 10, null, HealthStatus.ok())))
+        .isEqualTo(new Admitted());
   }
 
   @Test
   void lvmRefusesAboveTheThresholdAtWhichItWouldExtend() {
     var self = new Pool.AutoExtendRule(70, 20, true, null);
-    assertThat(SnapshotAdmissionChecker.checkThin(pool(70, 70, self, HealthStatus.ok()))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(pool(70, 70, self, HealthStatus.ok())))
+        .isEqualTo(new Admitted());
     assertThat(SnapshotAdmissionChecker.checkThin(pool(71, 10, self, HealthStatus.ok())))
         .isEqualTo(
             new Refused(
@@ -55,14 +58,16 @@ class SnapshotAdmissionCheckerTest {
 
   @Test
   void lvmKeepsAQuarterOfSmallMetadataAndFourMebibytesOfLargeFree() {
-    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB)))
+        .isEqualTo(new Admitted());
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(8 * MIB, 6 * MIB + 4096)))
         .isEqualTo(
             new Refused(
                 "pool pool0 has 2 MiB of metadata free, but LVM requires 2 MiB to create a"
                     + " snapshot",
                 List.of("extend the pool's metadata", "delete snapshots")));
-    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB))).isEqualTo(new Admitted());
+    assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB)))
+        .isEqualTo(new Admitted());
     assertThat(SnapshotAdmissionChecker.checkThin(withMetadata(GIB, GIB - 4 * MIB + 4096)))
         .isInstanceOf(Refused.class);
   }
@@ -71,9 +76,15 @@ class SnapshotAdmissionCheckerTest {
   @EnumSource(HealthStatus.State.class)
   void aPoolThatTakesNoWritesTakesNoSnapshot(HealthStatus.State state) {
     var admitted =
-        Set.of(HealthStatus.State.OK, HealthStatus.State.UNKNOWN, HealthStatus.State.WARNING, HealthStatus.State.DEGRADED)
+        Set.of(
+                HealthStatus.State.OK,
+                HealthStatus.State.UNKNOWN,
+                HealthStatus.State.WARNING,
+                HealthStatus.State.DEGRADED)
             .contains(state);
-    assertThat(SnapshotAdmissionChecker.checkThin(pool(1, 1, null, new HealthStatus(state, "so it is"))))
+    assertThat(
+            SnapshotAdmissionChecker.checkThin(
+                pool(1, 1, null, new HealthStatus(state, "so it is"))))
         .isInstanceOf(admitted ? Admitted.class : Refused.class);
   }
 
@@ -131,7 +142,9 @@ class SnapshotAdmissionCheckerTest {
 
   @Test
   void tooLittleFreeDeletesTheOldestThatCanBeSparedAndNoneBelowTheMinimum() {
-    var rule = new MinFreeSpaceRule(new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
+    var rule =
+        new MinFreeSpaceRule(
+            new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
     var snapshots = new ArrayList<RetentionCandidate>();
     snapshots.add(snapshot("foreign", 90, null, Set.of(), Set.of()));
     snapshots.add(snapshot("held", 80, "nightly", Set.of("audit"), Set.of()));
@@ -158,7 +171,9 @@ class SnapshotAdmissionCheckerTest {
 
   @Test
   void deletesTrashedSnapshotsFirst() {
-    var rule = new MinFreeSpaceRule(new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
+    var rule =
+        new MinFreeSpaceRule(
+            new SizeOrPercent.Bytes(20 * GIB), MinFreeSpaceRule.Action.DELETE_OLDEST);
     var trashed =
         List.of(
             snapshot("another's", 99, "hourly", Set.of(), Set.of()),
@@ -197,7 +212,12 @@ class SnapshotAdmissionCheckerTest {
   void aStoreThatWouldTakeTheReserveIsRefused() {
     assertThat(
             SnapshotAdmissionChecker.checkClassic(
-                "web", 0, 2, 46 * GIB, new SpaceUsage(100 * GIB, 50 * GIB), new SizeOrPercent.Percent(5)))
+                "web",
+                0,
+                2,
+                46 * GIB,
+                new SpaceUsage(100 * GIB, 50 * GIB),
+                new SizeOrPercent.Percent(5)))
         .isEqualTo(
             new Refused(
                 "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
@@ -224,23 +244,30 @@ class SnapshotAdmissionCheckerTest {
     var half = new SizeOrPercent.Percent(20);
     var day = Duration.ofDays(1);
     assertThat(SnapshotStoreSize.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
-        .isEqualTo(new SnapshotStoreSize(36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
+        .isEqualTo(
+            new SnapshotStoreSize(
+                36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
     assertThat(SnapshotStoreSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
-        .isEqualTo(new SnapshotStoreSize(20 * GIB, "20 %, because the change rate is not known yet"));
+        .isEqualTo(
+            new SnapshotStoreSize(20 * GIB, "20 %, because the change rate is not known yet"));
     assertThat(SnapshotStoreSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
         .isEqualTo(
             new SnapshotStoreSize(
-                100 * GIB, "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
+                100 * GIB,
+                "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
                     + " than its origin"));
     assertThat(SnapshotStoreSize.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
         .isEqualTo(
             new SnapshotStoreSize(
-                GIB, "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
+                GIB,
+                "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
                     + " % of its origin"));
     assertThat(
-            SnapshotStoreSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes() % (4 * MIB))
+            SnapshotStoreSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes()
+                % (4 * MIB))
         .isZero();
-    assertThat(SnapshotStoreSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
+    assertThat(
+            SnapshotStoreSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
         .isEqualTo(Long.MAX_VALUE);
     assertThat(SnapshotStoreSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
   }
@@ -265,17 +292,24 @@ class SnapshotAdmissionCheckerTest {
   }
 
   private static Pool withMetadata(long sizeBytes, long usedBytes) {
-    return pool(new SpaceUsage(GIB, 0), new SpaceUsage(sizeBytes, usedBytes), null, HealthStatus.ok());
+    return pool(
+        new SpaceUsage(GIB, 0), new SpaceUsage(sizeBytes, usedBytes), null, HealthStatus.ok());
   }
 
   private static Pool pool(
       int data, int metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
     return pool(
-        new SpaceUsage(100 * GIB, data * GIB), new SpaceUsage(100 * GIB, metadata * GIB), self, health);
+        new SpaceUsage(100 * GIB, data * GIB),
+        new SpaceUsage(100 * GIB, metadata * GIB),
+        self,
+        health);
   }
 
   private static Pool pool(
-      SpaceUsage data, SpaceUsage metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
+      SpaceUsage data,
+      SpaceUsage metadata,
+      Pool.@Nullable AutoExtendRule self,
+      HealthStatus health) {
     return new Pool(
         "p",
         "pool0",

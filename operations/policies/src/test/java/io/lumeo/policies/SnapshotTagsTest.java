@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SnapshotTagsTest {
-  private static final PolicyRunKey RUN = new PolicyRunKey("nightly", Instant.parse("2026-03-29T01:00:00Z"));
+  private static final PolicyRunKey RUN =
+      new PolicyRunKey("nightly", Instant.parse("2026-03-29T01:00:00Z"));
 
   @Test
   void tagsIdentifyOwner() {
@@ -57,7 +58,9 @@ class SnapshotTagsTest {
             volume(tags("lumeo.policy=nightly"), "v-2", false, HealthStatus.ok()), false, false);
     assertThat(facts.owner()).isNull();
     assertThat(facts.volume()).isEqualTo("v-2");
-    assertThat(SnapshotTags.read(volume(tags(), null, false, HealthStatus.ok()), false, false).volume())
+    assertThat(
+            SnapshotTags.read(volume(tags(), null, false, HealthStatus.ok()), false, false)
+                .volume())
         .isEmpty();
   }
 

@@ -1,9 +1,9 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.MetricUnit;
+import io.lumeo.reports.HtmlNode.Element;
 import io.lumeo.reports.PoolUsageTrend.Band;
 import io.lumeo.reports.PoolUsageTrend.Point;
-import io.lumeo.reports.HtmlNode.Element;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -47,7 +47,8 @@ final class GrowthChart {
             : growth.forecast().getLast().at();
     var peak = growth.history().stream().mapToDouble(Point::bytes).max().orElse(0);
     var forecastPeak = growth.forecast().stream().mapToDouble(Band::high).max().orElse(0);
-    this.top = Math.max(Math.max(peak, 1), Math.max(size, Math.min(forecastPeak, size * 1.2))) * 1.05;
+    this.top =
+        Math.max(Math.max(peak, 1), Math.max(size, Math.min(forecastPeak, size * 1.2))) * 1.05;
   }
 
   /// The chart, if there is enough to draw: two points at different times.
@@ -60,7 +61,9 @@ final class GrowthChart {
   }
 
   private Element draw(String name) {
-    var chart = SvgElements.picture(WIDTH, HEIGHT, "Usage of " + name + " over time").with("class", "chart");
+    var chart =
+        SvgElements.picture(WIDTH, HEIGHT, "Usage of " + name + " over time")
+            .with("class", "chart");
     drawSizes(chart);
     drawDates(chart);
     drawForecast(chart);
@@ -114,7 +117,8 @@ final class GrowthChart {
     bands.addAll(growth.forecast());
     var upper = points(bands, Band::at, Band::high);
     var lower = points(bands.reversed(), Band::at, Band::low);
-    chart.add(HtmlNode.element("polygon").with("points", upper + " " + lower).with("class", "band"));
+    chart.add(
+        HtmlNode.element("polygon").with("points", upper + " " + lower).with("class", "band"));
     chart.add(path(bands, Band::at, Band::middle, "foreseen"));
     chart.add(SvgElements.line(x(last.at()), TOP, x(last.at()), BOTTOM, "now"));
     chart.add(SvgElements.text(x(last.at()) - 4, TOP + 10, "end", "now"));
@@ -125,7 +129,10 @@ final class GrowthChart {
     chart.add(SvgElements.line(LEFT, height, RIGHT, height, "size"));
     chart.add(
         SvgElements.text(
-            LEFT + 6, Math.max(height - 4, TOP - 4), "start", "size " + MetricUnit.BYTES.format(size)));
+            LEFT + 6,
+            Math.max(height - 4, TOP - 4),
+            "start",
+            "size " + MetricUnit.BYTES.format(size)));
   }
 
   private void drawLegend(Element chart) {
@@ -141,13 +148,17 @@ final class GrowthChart {
 
   private <T> Element path(
       List<T> points, Function<T, Instant> at, ToDoubleFunction<T> bytes, String style) {
-    return HtmlNode.element("polyline").with("points", points(points, at, bytes)).with("class", style);
+    return HtmlNode.element("polyline")
+        .with("points", points(points, at, bytes))
+        .with("class", style);
   }
 
   private <T> String points(List<T> points, Function<T, Instant> at, ToDoubleFunction<T> bytes) {
     return points.stream()
         .map(point ->
-            SvgElements.number(x(at.apply(point))) + "," + SvgElements.number(y(bytes.applyAsDouble(point))))
+            SvgElements.number(x(at.apply(point)))
+                + ","
+                + SvgElements.number(y(bytes.applyAsDouble(point))))
         .collect(Collectors.joining(" "));
   }
 

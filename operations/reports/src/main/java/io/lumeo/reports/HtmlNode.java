@@ -58,7 +58,8 @@ sealed interface HtmlNode {
 
     private static void checkName(String name) {
       if (!NAME.matcher(name).matches()) {
-        throw new IllegalArgumentException("'" + name + "' is not a valid element or attribute name");
+        throw new IllegalArgumentException(
+            "'" + name + "' is not a valid element or attribute name");
       }
     }
 

@@ -88,7 +88,8 @@ public record ReportData(
   }
 
   /// A pool and when it will be full.
-  record FillingPool(HostReport host, PoolReport pool, PoolUsageTrend growth, PoolUsageTrend.FullDateRange full) {}
+  record FillingPool(
+      HostReport host, PoolReport pool, PoolUsageTrend growth, PoolUsageTrend.FullDateRange full) {}
 
   List<ReportedAction> actionsNewestFirst() {
     return actions.stream().sorted(Comparator.comparing(ReportedAction::at).reversed()).toList();

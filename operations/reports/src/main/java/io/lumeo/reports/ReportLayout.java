@@ -77,7 +77,8 @@ final class ReportLayout {
                     new Figure(date(first.full().early()), first.pool().name() + " may be full")))
         .or(() -> withoutDate(DisplayStatus.WARNING))
         .orElseGet(() ->
-            new Figure(data.hasAllForecasts() ? "none" : "not known yet", "pools forecast to fill up"));
+            new Figure(
+                data.hasAllForecasts() ? "none" : "not known yet", "pools forecast to fill up"));
   }
 
   /// The fullest pool that is at this level and has no date.
@@ -87,7 +88,8 @@ final class ReportLayout {
         .filter(pool -> pool.growth() == null || pool.growth().full() == null)
         .max(Comparator.comparingDouble(PoolReport::fullness))
         .map(pool ->
-            new Figure(HumanFormat.percent(pool.fullness()), pool.name() + " is past its threshold"));
+            new Figure(
+                HumanFormat.percent(pool.fullness()), pool.name() + " is past its threshold"));
   }
 
   private String count(Severity severity) {
@@ -133,8 +135,7 @@ final class ReportLayout {
       return;
     }
     page.heading(2, "Capacity forecast");
-    remark(
-        "Each pool has an 80 % probability of filling up between the two dates.");
+    remark("Each pool has an 80 % probability of filling up between the two dates.");
     table(
         List.of("Host", "Pool", "Full", "Growth", "Confidence"),
         filling,
@@ -152,8 +153,7 @@ final class ReportLayout {
       return;
     }
     page.heading(2, "Capacity planning");
-    remark(
-        "The size that each pool needs to keep 20 % headroom with 90 % probability.");
+    remark("The size that each pool needs to keep 20 % headroom with 90 % probability.");
     var titles = new ArrayList<>(List.of("Host", "Pool", "Size"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));
@@ -166,10 +166,15 @@ final class ReportLayout {
     row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
     row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
     var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
-    row.add(plain(HumanFormat.approximateBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
+    row.add(
+        plain(
+            HumanFormat.approximateBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
       var missing = ": buy " + HumanFormat.approximateBytes(need.missingBytes());
-      row.add(plain(HumanFormat.approximateBytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
+      row.add(
+          plain(
+              HumanFormat.approximateBytes(need.bytes())
+                  + (need.missingBytes() == 0 ? "" : missing)));
     }
     return row;
   }
@@ -180,7 +185,8 @@ final class ReportLayout {
       var message =
           host.seenAt() == null
               ? "The host has never responded."
-              : "The host is unreachable. The data below is from %s.".formatted(time(host.seenAt()));
+              : "The host is unreachable. The data below is from %s."
+                  .formatted(time(host.seenAt()));
       page.paragraph(new Text(message, Style.BAD));
     }
     host.warnings().forEach(warning -> page.paragraph(new Text(warning, Style.WARN)));
@@ -356,7 +362,8 @@ final class ReportLayout {
       return plain(NONE);
     }
     var bytes = growth.bytesPerDay();
-    return plain((bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
+    return plain(
+        (bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
   }
 
   private static Text bar(String label, @Nullable SpaceUsage usage, UsageThresholds thresholds) {

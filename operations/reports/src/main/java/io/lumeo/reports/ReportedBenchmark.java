@@ -8,4 +8,5 @@ import java.time.Instant;
 /// @param machine the host; results of different hosts are not comparable
 /// @param parameters the benchmark parameters
 /// @param figures the results, with units
-public record ReportedBenchmark(String benchmark, String machine, String parameters, String figures, Instant at) {}
+public record ReportedBenchmark(
+    String benchmark, String machine, String parameters, String figures, Instant at) {}

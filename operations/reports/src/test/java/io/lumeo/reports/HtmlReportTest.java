@@ -123,8 +123,10 @@ class HtmlReportTest {
   @Test
   void anElementHasAnOrdinaryName() {
     assertThatThrownBy(() -> HtmlNode.element("a b")).hasMessageContaining("is not a valid");
-    assertThatThrownBy(() -> HtmlNode.element("a").with("x=\"", "y")).hasMessageContaining("not a valid");
-    assertThatThrownBy(() -> new HtmlNode.Style("</style>")).hasMessageContaining("must not contain");
+    assertThatThrownBy(() -> HtmlNode.element("a").with("x=\"", "y"))
+        .hasMessageContaining("not a valid");
+    assertThatThrownBy(() -> new HtmlNode.Style("</style>"))
+        .hasMessageContaining("must not contain");
   }
 
   @Test

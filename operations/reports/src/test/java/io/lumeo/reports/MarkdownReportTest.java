@@ -2,9 +2,9 @@ package io.lumeo.reports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.alerts.metrics.MetricSample;
@@ -87,7 +87,8 @@ class MarkdownReportTest {
   @Test
   void rendersCapacityAndBenchmarkTables() {
     for (var report :
-        List.of(MarkdownReport.render(SampleReport.week()), HtmlReport.render(SampleReport.week()))) {
+        List.of(
+            MarkdownReport.render(SampleReport.week()), HtmlReport.render(SampleReport.week()))) {
       assertThat(report)
           .contains("Capacity planning", "In 12 months", "310 GiB: buy 110 GiB")
           .contains("200 GiB (1 of its parts too new to forecast)")
@@ -111,10 +112,10 @@ class MarkdownReportTest {
 
   @Test
   void reportsDegradedPoolBeforeAlert() {
-    var degraded = JsonRecordMapper.with(pool("new", 10, 0, growth(List.of())), "status", DisplayStatus.WARNING);
-    assertThat(reportOf(degraded))
-        .contains("is not healthy")
-        .doesNotContain("No action required");
+    var degraded =
+        JsonRecordMapper.with(
+            pool("new", 10, 0, growth(List.of())), "status", DisplayStatus.WARNING);
+    assertThat(reportOf(degraded)).contains("is not healthy").doesNotContain("No action required");
   }
 
   @Test
@@ -164,7 +165,8 @@ class MarkdownReportTest {
             List.of(),
             List.of(),
             List.of());
-    return MarkdownReport.render(JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
+    return MarkdownReport.render(
+        JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
   }
 
   @Test

@@ -86,7 +86,9 @@ final class SampleReport {
                     new CapacityPlan.Need(3, 180.0 * GIB, 0),
                     new CapacityPlan.Need(12, 310.0 * GIB, 110.0 * GIB)),
                 1)),
-        List.of(new ReportedBenchmark("snapshot-cost", "db1", "snapshot classic", "write iops 812", NOW)));
+        List.of(
+            new ReportedBenchmark(
+                "snapshot-cost", "db1", "snapshot classic", "write iops 812", NOW)));
   }
 
   static ReportData empty() {
@@ -125,7 +127,8 @@ final class SampleReport {
                     NOW,
                     24,
                     List.of(
-                        new PolicyReport.ReplicationProgress("backup", NOW.minus(Duration.ofHours(1))),
+                        new PolicyReport.ReplicationProgress(
+                            "backup", NOW.minus(Duration.ofHours(1))),
                         new PolicyReport.ReplicationProgress("far", null)),
                     List.of()),
                 new PolicyReport(
@@ -222,14 +225,20 @@ final class SampleReport {
                 "/srv/" + volume),
             volume("snap", "vg-uuid", Volume.Kind.CLASSIC_SNAPSHOT, new SpaceUsage(GIB, GIB), null),
             volume("lost", "gone", Volume.Kind.OTHER, null, null),
-            volume("ts", "pool-uuid", Volume.Kind.THIN_SNAPSHOT, new SpaceUsage(60 * GIB, GIB), null)),
+            volume(
+                "ts", "pool-uuid", Volume.Kind.THIN_SNAPSHOT, new SpaceUsage(60 * GIB, GIB), null)),
         List.of(),
         List.of(
             "WARNING: Device /dev/sdc has size of 10 sectors which is smaller than 20 sectors."));
   }
 
   private static Pool pool(
-      String uuid, String name, PoolTraits traits, String parent, SpaceUsage data, SpaceUsage metadata) {
+      String uuid,
+      String name,
+      PoolTraits traits,
+      String parent,
+      SpaceUsage data,
+      SpaceUsage metadata) {
     return new Pool(
         uuid,
         name,
@@ -265,7 +274,8 @@ final class SampleReport {
             ? null
             : new FileSystemInfo("xfs", null, mountPoint, new SpaceUsage(60 * GIB, 57 * GIB)),
         kind == Volume.Kind.CLASSIC_SNAPSHOT
-            ? new HealthStatus(HealthStatus.State.INVALID, "its store overflowed and its content is lost")
+            ? new HealthStatus(
+                HealthStatus.State.INVALID, "its store overflowed and its content is lost")
             : HealthStatus.ok(),
         Set.of());
   }

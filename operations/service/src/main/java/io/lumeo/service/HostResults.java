@@ -7,4 +7,5 @@ import java.util.List;
 ///
 /// @param reachableCount the number of hosts that responded
 /// @param failures one for each unreachable host
-public record HostResults<T>(List<T> rows, int reachableCount, List<StorageSystemException> failures) {}
+public record HostResults<T>(
+    List<T> rows, int reachableCount, List<StorageSystemException> failures) {}

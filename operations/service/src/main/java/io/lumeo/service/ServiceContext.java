@@ -11,8 +11,8 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// The context of one service request: the caller and its access to systems, state and
-/// configuration. Commands and plug-ins use a `LocalServiceContext`, and servers a `ServerServiceContext`. Not
-/// thread-safe.
+/// configuration. Commands and plug-ins use a `LocalServiceContext`, and servers a
+/// `ServerServiceContext`. Not thread-safe.
 ///
 /// A `system` parameter is the SYSTEM of an address; the empty string is the default system.
 public interface ServiceContext {
@@ -50,7 +50,8 @@ public interface ServiceContext {
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  ManagedHost open(Configuration configuration, HostSettings host) throws StorageSystemException, IOException;
+  ManagedHost open(Configuration configuration, HostSettings host)
+      throws StorageSystemException, IOException;
 
   /// Runs a query on a system and a recent inventory of it.
   ///
@@ -162,7 +163,8 @@ public interface ServiceContext {
     ///
     /// @throws StorageSystemException if the system reports an error
     /// @throws IOException if local I/O fails
-    T run(StorageSystem system, VolumeNameResolver names) throws StorageSystemException, IOException;
+    T run(StorageSystem system, VolumeNameResolver names)
+        throws StorageSystemException, IOException;
   }
 
   /// A query of the state database, which is empty if no agent has written it yet.

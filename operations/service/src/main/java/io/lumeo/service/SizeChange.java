@@ -26,6 +26,8 @@ public record SizeChange(int sign, long bytes) {
     throw new StorageException.InvalidArgument(
         "invalid size change %s%s: applied to %s, the result is out of range"
             .formatted(
-                sign < 0 ? "-" : "+", HumanFormat.flooredBytes(bytes), HumanFormat.flooredBytes(currentBytes)));
+                sign < 0 ? "-" : "+",
+                HumanFormat.flooredBytes(bytes),
+                HumanFormat.flooredBytes(currentBytes)));
   }
 }

@@ -25,7 +25,7 @@ sealed interface DatabaseEngine permits SqliteEngine, PostgresEngine {
   /// Opens a write connection.
   ///
   /// @throws java.io.UncheckedIOException wrapping a [StateException] if another process owns the
-  ///     database
+  ///   database
   Handle writer();
 
   /// Runs `query` in a transaction with a consistent snapshot.

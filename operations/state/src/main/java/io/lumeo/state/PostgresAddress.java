@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
 public record PostgresAddress(
     String host, int port, String database, Optional<String> user, Map<String, String> options) {
   private static final int DEFAULT_PORT = 5432;
-  private static final Set<String> SUPPORTED_OPTIONS = Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
+  private static final Set<String> SUPPORTED_OPTIONS =
+      Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
 
   /// Parses a connection URL.
   ///
   /// @throws IllegalArgumentException if it is invalid; the message omits the URL, which may
-  ///     contain a password
+  ///   contain a password
   public static PostgresAddress parse(String text) {
     URI uri;
     try {
@@ -38,7 +39,8 @@ public record PostgresAddress(
       throw new IllegalArgumentException("does not look like postgresql://user@host/database");
     }
     if (user.filter(name -> name.contains(":")).isPresent()) {
-      throw new IllegalArgumentException("must not contain a password, because other users could read it");
+      throw new IllegalArgumentException(
+          "must not contain a password, because other users could read it");
     }
     return new PostgresAddress(
         uri.getHost().replaceAll("[\\[\\]]", ""),

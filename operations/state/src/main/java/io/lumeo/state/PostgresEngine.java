@@ -211,7 +211,8 @@ final class PostgresEngine implements DatabaseEngine {
                 .mapTo(String.class)
                 .forEach(script -> fileTransaction.createScript(script).execute());
             for (var table : TableCopier.tables(fileTransaction)) {
-              fileTransaction.execute("DELETE FROM " + table); // rows inserted by scripts are copied too
+              fileTransaction.execute(
+                  "DELETE FROM " + table); // rows inserted by scripts are copied too
               TableCopier.copy(table, transaction, fileTransaction);
             }
           }));
@@ -257,7 +258,7 @@ final class PostgresEngine implements DatabaseEngine {
   @Override
   public String errorMessage(String reason) {
     return ("cannot use %s: %s; check that the server is running and that the database exists"
-        + " and is accessible")
+            + " and is accessible")
         .formatted(location, reason);
   }
 

@@ -38,7 +38,7 @@ public final class StateDatabase implements AutoCloseable {
   /// A pool of database connections.
   ///
   /// @param idle idle connections, kept because opening costs more than most queries, and closing
-  ///     the last one makes SQLite checkpoint its write-ahead log
+  ///   the last one makes SQLite checkpoint its write-ahead log
   private record ConnectionPool(
       DatabaseEngine engine, Supplier<Handle> source, ConcurrentLinkedDeque<Handle> idle) {
     ConnectionPool(DatabaseEngine engine, Supplier<Handle> source) {
@@ -100,7 +100,7 @@ public final class StateDatabase implements AutoCloseable {
   /// Returns the pid of the owning process on this machine, if any.
   ///
   /// @throws StateException if the owner cannot be determined or runs on another machine, which
-  ///     rules out shared access
+  ///   rules out shared access
   public static OptionalLong ownerPid(StateLocation location) throws IOException {
     return switch (location) {
       case SqliteFile(var file) -> StateLock.holder(file);

@@ -94,7 +94,8 @@ abstract class DatabaseContract {
       database.migrate("notes", List.of(TABLE, "DROP TABLE note"));
       assertThatThrownBy(() -> database.migrate("notes", List.of(TABLE)))
           .isInstanceOf(StateException.class)
-          .hasMessageContaining("has schema version 2 of notes, but this release supports only up to 1");
+          .hasMessageContaining(
+              "has schema version 2 of notes, but this release supports only up to 1");
     }
   }
 

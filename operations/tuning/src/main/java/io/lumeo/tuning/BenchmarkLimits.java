@@ -5,7 +5,7 @@ import java.time.Duration;
 /// The size, time limit and rounds of a benchmark.
 ///
 /// @param regionBytes the region that each workload accesses, at least 1 MiB; it should far exceed
-///     the disk's cache
+///   the disk's cache
 /// @param timeLimit the time after which a workload is stopped
 /// @param rounds the number of repetitions; medians are reported
 public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) {

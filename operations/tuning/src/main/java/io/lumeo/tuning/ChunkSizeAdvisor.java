@@ -50,7 +50,9 @@ final class ChunkSizeAdvisor {
   private ChunkSizeAdvisor() {}
 
   static List<TuningRecommendation> recommend(List<TuningResult> results) {
-    return List.of(UseCase.values()).stream().flatMap(use -> recommend(use, results).stream()).toList();
+    return List.of(UseCase.values()).stream()
+        .flatMap(use -> recommend(use, results).stream())
+        .toList();
   }
 
   private static Optional<TuningRecommendation> recommend(UseCase use, List<TuningResult> results) {
@@ -70,7 +72,8 @@ final class ChunkSizeAdvisor {
             .toList();
     var choice = use.prefersLarge ? good.getLast() : good.getFirst();
     return Optional.of(
-        new TuningRecommendation(use.description, choice.chunk, reasons(use, choice, best.get(), candidates)));
+        new TuningRecommendation(
+            use.description, choice.chunk, reasons(use, choice, best.get(), candidates)));
   }
 
   private static boolean isOf(TuningResult result, FioWorkload workload) {
@@ -87,7 +90,10 @@ final class ChunkSizeAdvisor {
             .findFirst()
             .orElse(0);
     return new Candidate(
-        chunk, TuningFormat.parseChunk(chunk), result.figures().getOrDefault(use.figure, 0.0), space);
+        chunk,
+        TuningFormat.parseChunk(chunk),
+        result.figures().getOrDefault(use.figure, 0.0),
+        space);
   }
 
   private static List<String> reasons(
@@ -115,6 +121,8 @@ final class ChunkSizeAdvisor {
   }
 
   private static String figure(UseCase use, double score) {
-    return use.figure.endsWith("iops") ? TuningFormat.number(score) + "/s" : approximateBytes(score) + "/s";
+    return use.figure.endsWith("iops")
+        ? TuningFormat.number(score) + "/s"
+        : approximateBytes(score) + "/s";
   }
 }

@@ -26,11 +26,12 @@ final class DevicePaths {
   /// The devices of a group.
   static List<String> of(HostCommandRunner host, String group) throws StorageSystemException {
     var devices =
-        ScratchResource.run(host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
+        ScratchResource.run(
+            host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(DevicePaths::isPath)) {
       throw new StorageSystemException.CommandFailed(
           ("LVM on %s did not report the devices of volume group %s; restore any missing"
-              + " device first")
+                  + " device first")
               .formatted(host.host(), group));
     }
     return devices;

@@ -11,7 +11,8 @@ record ScratchPoolUsage(long dataBytes, long metadataBytes) {
   private static final Pattern STATUS =
       Pattern.compile("thin-pool \\d+ (\\d{1,15})/\\d+ (\\d{1,15})/\\d+ ");
 
-  static ScratchPoolUsage read(HostCommandRunner host, ScratchVolume pool, long chunkBytes) throws StorageSystemException {
+  static ScratchPoolUsage read(HostCommandRunner host, ScratchVolume pool, long chunkBytes)
+      throws StorageSystemException {
     var command = HostCommand.of("dmsetup", "status", pool.poolDevice());
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {

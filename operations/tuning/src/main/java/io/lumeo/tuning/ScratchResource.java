@@ -58,7 +58,8 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
   }
 
   private static List<String[]> report(
-      HostCommandRunner host, String command, String tags, String fields) throws StorageSystemException {
+      HostCommandRunner host, String command, String tags, String fields)
+      throws StorageSystemException {
     var columns = fields.split(",", -1).length;
     var select = tags + "={\"" + TAG + "\"}";
     return run(

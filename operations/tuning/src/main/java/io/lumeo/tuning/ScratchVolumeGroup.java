@@ -55,17 +55,24 @@ final class ScratchVolumeGroup implements AutoCloseable {
   ///
   /// @param neededBytes the benchmark's peak space usage
   /// @throws Refused if a device is not empty
-  static ScratchVolumeGroup open(HostCommandRunner host, ScratchLocation location, long neededBytes, ConfirmationPrompt consent)
+  static ScratchVolumeGroup open(
+      HostCommandRunner host,
+      ScratchLocation location,
+      long neededBytes,
+      ConfirmationPrompt consent)
       throws StorageSystemException {
     return switch (location) {
-      case ScratchLocation.ExistingGroup(var name) -> openExisting(host, name, neededBytes, consent);
-      case ScratchLocation.EmptyDevices(var paths, var fast) -> createOnDevices(host, paths, fast, neededBytes, consent);
+      case ScratchLocation.ExistingGroup(var name) ->
+          openExisting(host, name, neededBytes, consent);
+      case ScratchLocation.EmptyDevices(var paths, var fast) ->
+          createOnDevices(host, paths, fast, neededBytes, consent);
     };
   }
 
   // --- existing volume group
 
-  private static ScratchVolumeGroup openExisting(HostCommandRunner host, String name, long neededBytes, ConfirmationPrompt consent)
+  private static ScratchVolumeGroup openExisting(
+      HostCommandRunner host, String name, long neededBytes, ConfirmationPrompt consent)
       throws StorageSystemException {
     if (!GROUP.matcher(name).matches()) {
       throw new Refused("invalid volume group name '%s'".formatted(name));
@@ -80,7 +87,8 @@ final class ScratchVolumeGroup implements AutoCloseable {
           : host.toFailure(sizes, result);
     }
     var fields = result.stdout().strip().split("\t", -1);
-    if (fields.length != 2 || !Arrays.stream(fields).allMatch(word -> word.matches("[0-9]{1,18}"))) {
+    if (fields.length != 2
+        || !Arrays.stream(fields).allMatch(word -> word.matches("[0-9]{1,18}"))) {
       throw new StorageSystemException.CommandFailed(
           "LVM did not report the size of volume group %s on %s".formatted(name, host.host()));
     }
@@ -88,17 +96,18 @@ final class ScratchVolumeGroup implements AutoCloseable {
     confirm(
         consent,
         ("create scratch volumes of up to %s in volume group %s on %s and write to them at"
-            + " full speed")
+                + " full speed")
             .formatted(approximateBytes(neededBytes), name, host.host()));
     return new ScratchVolumeGroup(host, name, DevicePaths.of(host, name), Optional.empty());
   }
 
-  private static void checkFreeSpace(String name, long size, long free, long needed) throws OutOfSpace {
+  private static void checkFreeSpace(String name, long size, long free, long needed)
+      throws OutOfSpace {
     long usable = free - size / 100 * RESERVE_PERCENT;
     if (needed > usable) {
       throw new OutOfSpace(
           ("the benchmark needs %s, but volume group %s has %s free and %d %% of its size"
-              + " must stay free; reduce the benchmark size, or specify devices")
+                  + " must stay free; reduce the benchmark size, or specify devices")
               .formatted(approximateBytes(needed), name, approximateBytes(free), RESERVE_PERCENT),
           needed - usable);
     }
@@ -143,14 +152,15 @@ final class ScratchVolumeGroup implements AutoCloseable {
     if (neededBytes > usable) {
       throw new OutOfSpace(
           ("the benchmark needs %s, but the devices have %s; reduce the benchmark size, or"
-              + " add devices")
+                  + " add devices")
               .formatted(approximateBytes(neededBytes), approximateBytes(usable)),
           neededBytes - usable);
     }
   }
 
   /// Checks that a device has no file system, partition table or LVM signature.
-  private static void checkEmpty(HostCommandRunner host, String device) throws StorageSystemException {
+  private static void checkEmpty(HostCommandRunner host, String device)
+      throws StorageSystemException {
     DevicePaths.check(device);
     if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
       throw new StorageSystemException.NotFound(
@@ -165,9 +175,11 @@ final class ScratchVolumeGroup implements AutoCloseable {
     }
   }
 
-  private static void confirm(ConfirmationPrompt consent, String label) throws StorageSystemException {
+  private static void confirm(ConfirmationPrompt consent, String label)
+      throws StorageSystemException {
     if (!consent.confirm(label)) {
-      throw new StorageSystemException.Cancelled("not confirmed: " + label + "; nothing was changed");
+      throw new StorageSystemException.Cancelled(
+          "not confirmed: " + label + "; nothing was changed");
     }
   }
 
@@ -202,7 +214,8 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   /// @param metadataBytes at least 2 MiB
-  ScratchVolume pool(long bytes, long chunkBytes, long metadataBytes) throws StorageSystemException {
+  ScratchVolume pool(long bytes, long chunkBytes, long metadataBytes)
+      throws StorageSystemException {
     var options = new ArrayList<>(List.of("--type", "thin-pool", "-L", size(bytes)));
     options.addAll(List.of("-c", size(chunkBytes), "--poolmetadatasize", size(metadataBytes)));
     return create("pool", options, devices);
@@ -239,7 +252,8 @@ final class ScratchVolumeGroup implements AutoCloseable {
     return snapshot("cow", List.of("-L", size(storeBytes)), of);
   }
 
-  private ScratchVolume snapshot(String label, List<String> options, ScratchVolume of) throws StorageSystemException {
+  private ScratchVolume snapshot(String label, List<String> options, ScratchVolume of)
+      throws StorageSystemException {
     var snapshot = next(label);
     var all = new ArrayList<>(List.of("-y", "-s"));
     all.addAll(options);
@@ -257,7 +271,8 @@ final class ScratchVolumeGroup implements AutoCloseable {
     return lvcreate(scratch, all);
   }
 
-  private ScratchVolume lvcreate(ScratchVolume scratch, List<String> arguments) throws StorageSystemException {
+  private ScratchVolume lvcreate(ScratchVolume scratch, List<String> arguments)
+      throws StorageSystemException {
     host.expectSuccess(HostCommand.of(LvmCommand.of("lvcreate", arguments)));
     created.add(scratch.fullName());
     return scratch;
@@ -306,7 +321,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     if (!failures.isEmpty()) {
       throw new PartiallyApplied(
           ("cannot remove the scratch volumes in volume group %s on %s: %s; `lvs -S"
-              + " 'lv_tags={\"%s\"}'` lists them, and the next benchmark removes them")
+                  + " 'lv_tags={\"%s\"}'` lists them, and the next benchmark removes them")
               .formatted(group, host.host(), failures.getFirst().getMessage(), ScratchResource.TAG),
           failures.getFirst());
     }
@@ -336,7 +351,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     if (!missing.isEmpty()) {
       throw new StorageSystemException.CommandFailed(
           ("LVM on %s does not list %s, which the benchmark created; check for volumes with"
-              + " the tag %s")
+                  + " the tag %s")
               .formatted(host.host(), String.join(", ", missing), ScratchResource.TAG));
     }
     return found;

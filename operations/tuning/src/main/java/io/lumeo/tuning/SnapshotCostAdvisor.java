@@ -37,7 +37,8 @@ final class SnapshotCostAdvisor {
         .toList();
   }
 
-  private static TuningRecommendation choice(String use, List<Double> relativeIops, List<String> reasons) {
+  private static TuningRecommendation choice(
+      String use, List<Double> relativeIops, List<String> reasons) {
     boolean classicIsAsGood = relativeIops.get(0) * EQUAL >= relativeIops.get(1);
     return new TuningRecommendation(use, classicIsAsGood ? "classic" : "thin", reasons);
   }
@@ -50,7 +51,7 @@ final class SnapshotCostAdvisor {
       if (first.isPresent() && again.isPresent()) {
         reasons.add(
             ("with %d %s snapshot%s, random first writes run at %s the baseline rate, and"
-                + " rewrites at %s")
+                    + " rewrites at %s")
                 .formatted(
                     snapshots,
                     kind,
@@ -59,7 +60,8 @@ final class SnapshotCostAdvisor {
                     TuningFormat.times(again.getAsDouble())));
       }
     }
-    reasons.add("a classic snapshot is lost if it overflows; a thin snapshot allocates from its pool");
+    reasons.add(
+        "a classic snapshot is lost if it overflows; a thin snapshot allocates from its pool");
     return reasons;
   }
 

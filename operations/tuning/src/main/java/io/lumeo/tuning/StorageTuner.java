@@ -95,7 +95,9 @@ public final class StorageTuner {
   }
 
   private TuningReport end(
-      TuningBenchmarkRun benchmark, String kind, Function<List<TuningResult>, List<TuningRecommendation>> advice) {
+      TuningBenchmarkRun benchmark,
+      String kind,
+      Function<List<TuningResult>, List<TuningRecommendation>> advice) {
     var results = benchmark.results(host.host(), clock.instant());
     baseline.add(results);
     return new TuningReport(kind, results, advice.apply(results));
@@ -120,14 +122,17 @@ public final class StorageTuner {
   /// @throws StorageSystemException.Refused if a device is not empty
   /// @throws StorageSystemException.OutOfSpace if there is not enough free space
   /// @throws StorageSystemException.Cancelled if the user declines or cancels
-  public TuningReport chunkSize(ScratchLocation location, List<Long> chunkBytes, BenchmarkLimits limits) throws StorageSystemException {
+  public TuningReport chunkSize(
+      ScratchLocation location, List<Long> chunkBytes, BenchmarkLimits limits)
+      throws StorageSystemException {
     checkChunks(chunkBytes);
     begin();
     long poolBytes = 3 * limits.regionBytes() + SLACK_BYTES;
     long smallest = chunkBytes.stream().min(Long::compare).orElseThrow();
     long needed = poolBytes + 2 * metadataBytes(poolBytes, smallest) + SLACK_BYTES;
     var benchmark =
-        new TuningBenchmarkRun(CHUNK_SIZE, fio, limits, progress, limits.rounds() * chunkBytes.size() * 5);
+        new TuningBenchmarkRun(
+            CHUNK_SIZE, fio, limits, progress, limits.rounds() * chunkBytes.size() * 5);
     try (var group = ScratchVolumeGroup.open(host, location, needed, consent)) {
       for (int round = 0; round < limits.rounds(); round++) {
         for (var chunk : rotated(chunkBytes, round)) {
@@ -148,7 +153,12 @@ public final class StorageTuner {
     }
   }
 
-  private void chunk(ScratchVolumeGroup group, TuningBenchmarkRun benchmark, long chunk, long poolBytes, BenchmarkLimits limits)
+  private void chunk(
+      ScratchVolumeGroup group,
+      TuningBenchmarkRun benchmark,
+      long chunk,
+      long poolBytes,
+      BenchmarkLimits limits)
       throws StorageSystemException {
     var parameters = Map.of("chunk", TuningFormat.chunk(chunk));
     long randomBytes = limits.regionBytes() / RANDOM_SHARE;
@@ -172,7 +182,8 @@ public final class StorageTuner {
   /// Measures random writes with zero, one and two snapshots of each kind.
   ///
   /// @throws StorageSystemException as [#chunkSize]
-  public TuningReport snapshotCost(ScratchLocation location, BenchmarkLimits limits) throws StorageSystemException {
+  public TuningReport snapshotCost(ScratchLocation location, BenchmarkLimits limits)
+      throws StorageSystemException {
     begin();
     long region = limits.regionBytes();
     long store = region + region / 8 + SLACK_BYTES;
@@ -180,7 +191,8 @@ public final class StorageTuner {
     long metadata = metadataBytes(poolBytes, DEFAULT_CHUNK_BYTES);
     long needed = Math.max(region + 2 * store, poolBytes + 2 * metadata) + SLACK_BYTES;
     var benchmark =
-        new TuningBenchmarkRun(SNAPSHOT_COST, fio, limits, progress, limits.rounds() * 2 * (1 + 3 * 2));
+        new TuningBenchmarkRun(
+            SNAPSHOT_COST, fio, limits, progress, limits.rounds() * 2 * (1 + 3 * 2));
     try (var group = ScratchVolumeGroup.open(host, location, needed, consent)) {
       for (int round = 0; round < limits.rounds(); round++) {
         var thick = group.linear(region);
@@ -201,7 +213,11 @@ public final class StorageTuner {
 
   /// Fills the volume first, so that provisioning does not affect the comparison.
   private static void writes(
-      TuningBenchmarkRun benchmark, String kind, ScratchVolume volume, long region, VolumeFactory snapshot)
+      TuningBenchmarkRun benchmark,
+      String kind,
+      ScratchVolume volume,
+      long region,
+      VolumeFactory snapshot)
       throws StorageSystemException {
     long randomBytes = region / RANDOM_SHARE;
     benchmark.run(Map.of("snapshot", kind, "snapshots", "0"), FioWorkload.WRITE_SEQUENTIAL, volume);
@@ -221,13 +237,16 @@ public final class StorageTuner {
   /// volume, and one whose pool has its metadata on a faster device.
   ///
   /// @throws StorageSystemException as [#chunkSize]
-  public TuningReport layout(ScratchLocation location, BenchmarkLimits limits) throws StorageSystemException {
+  public TuningReport layout(ScratchLocation location, BenchmarkLimits limits)
+      throws StorageSystemException {
     begin();
     long region = limits.regionBytes();
     long needed = 2 * region + 3 * MIN_METADATA_BYTES + 3 * SLACK_BYTES;
     try (var group = ScratchVolumeGroup.open(host, location, needed, consent)) {
       var layouts = layouts(group, region);
-      var benchmark = new TuningBenchmarkRun(LAYOUT, fio, limits, progress, limits.rounds() * layouts.size() * 4);
+      var benchmark =
+          new TuningBenchmarkRun(
+              LAYOUT, fio, limits, progress, limits.rounds() * layouts.size() * 4);
       for (int round = 0; round < limits.rounds(); round++) {
         for (var layout : rotated(layouts, round)) {
           layout(benchmark, layout, region / RANDOM_SHARE);
@@ -262,7 +281,8 @@ public final class StorageTuner {
     return layouts;
   }
 
-  private static void layout(TuningBenchmarkRun benchmark, Layout layout, long randomBytes) throws StorageSystemException {
+  private static void layout(TuningBenchmarkRun benchmark, Layout layout, long randomBytes)
+      throws StorageSystemException {
     var volume = layout.factory().create();
     var parameters = Map.of("layout", layout.name());
     benchmark.run(parameters, FioWorkload.WRITE_SEQUENTIAL, volume);

@@ -25,7 +25,8 @@ final class TuningBenchmarkRun {
   private int done;
 
   /// @param total how many workloads there will be
-  TuningBenchmarkRun(String kind, FioRunner fio, BenchmarkLimits limits, ProgressMonitor progress, int total) {
+  TuningBenchmarkRun(
+      String kind, FioRunner fio, BenchmarkLimits limits, ProgressMonitor progress, int total) {
     this.kind = kind;
     this.fio = fio;
     this.limits = limits;
@@ -34,7 +35,8 @@ final class TuningBenchmarkRun {
   }
 
   /// Measures a workload over the whole region.
-  SortedMap<String, Double> run(Map<String, String> parameters, FioWorkload workload, ScratchVolume volume)
+  SortedMap<String, Double> run(
+      Map<String, String> parameters, FioWorkload workload, ScratchVolume volume)
       throws StorageSystemException {
     return run(parameters, workload, volume, limits.regionBytes());
   }

@@ -7,7 +7,8 @@ import java.util.List;
 ///
 /// @param kind `chunk-size`, `snapshot-cost`, `layout`
 /// @param results as stored in the baseline database
-public record TuningReport(String kind, List<TuningResult> results, List<TuningRecommendation> recommendations) {
+public record TuningReport(
+    String kind, List<TuningResult> results, List<TuningRecommendation> recommendations) {
   public TuningReport {
     results = List.copyOf(results);
     recommendations = List.copyOf(recommendations);

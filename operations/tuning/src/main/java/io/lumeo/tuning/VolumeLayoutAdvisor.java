@@ -74,7 +74,9 @@ final class VolumeLayoutAdvisor {
     var figures =
         candidates.stream()
             .map(candidate ->
-                "%s %s".formatted(candidate.layout, TuningFormat.times(candidate.score / simplest.score)))
+                "%s %s"
+                    .formatted(
+                        candidate.layout, TuningFormat.times(candidate.score / simplest.score)))
             .toList();
     return new TuningRecommendation(
         use.description,

@@ -9,7 +9,11 @@ import java.util.TreeMap;
 /// @param p99LatencySeconds the 99th percentile latency; 0 if fio did not report it
 /// @param bytes the bytes written or read
 record WorkloadMetrics(
-    double iops, double bytesPerSecond, double latencySeconds, double p99LatencySeconds, long bytes) {
+    double iops,
+    double bytesPerSecond,
+    double latencySeconds,
+    double p99LatencySeconds,
+    long bytes) {
 
   /// Returns the metrics under their stored names.
   ///

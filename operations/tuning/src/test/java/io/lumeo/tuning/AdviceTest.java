@@ -67,7 +67,9 @@ class AdviceTest {
     chunk(results, "64k", 100, 100, 100);
     chunk(results, "512k", 1000, 1000, 10);
     var advice = ChunkSizeAdvisor.recommend(results);
-    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("512k", "512k", "64k");
+    assertThat(advice)
+        .extracting(TuningRecommendation::choice)
+        .containsExactly("512k", "512k", "64k");
     assertThat(advice.getFirst().reasons()).contains("512k is the fastest");
   }
 
@@ -163,7 +165,9 @@ class AdviceTest {
     assertThat(advice)
         .extracting(TuningRecommendation::use)
         .containsExactly("random reads", "random writes");
-    assertThat(advice).extracting(TuningRecommendation::choice).containsExactly("striped", "linear");
+    assertThat(advice)
+        .extracting(TuningRecommendation::choice)
+        .containsExactly("striped", "linear");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
             "beside linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",

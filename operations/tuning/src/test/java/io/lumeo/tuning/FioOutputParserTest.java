@@ -39,7 +39,8 @@ class FioOutputParserTest {
   @Test
   void whatFioReadIsRead() {
     var figures =
-        FioOutputParser.parse(recorded("fio-3.33-randread.json"), FioWorkload.READ_RANDOM).orElseThrow();
+        FioOutputParser.parse(recorded("fio-3.33-randread.json"), FioWorkload.READ_RANDOM)
+            .orElseThrow();
     assertThat(figures.iops()).isCloseTo(85_333.33, within(0.01));
   }
 
@@ -76,8 +77,11 @@ class FioOutputParserTest {
     assertThat(FioOutputParser.parse("fio: no } json {", FioWorkload.READ_RANDOM)).isEmpty();
     assertThat(FioOutputParser.parse("{\"jobs\": [oops]}", FioWorkload.READ_RANDOM)).isEmpty();
     assertThat(FioOutputParser.parse("{\"jobs\": []}", FioWorkload.READ_RANDOM)).isEmpty();
-    assertThat(FioOutputParser.parse("{\"jobs\": [{\"error\": 28}]}", FioWorkload.READ_RANDOM)).isEmpty();
-    assertThat(FioOutputParser.parse("{\"jobs\": [{\"read\": {\"iops\": 0}}]}", FioWorkload.READ_RANDOM))
+    assertThat(FioOutputParser.parse("{\"jobs\": [{\"error\": 28}]}", FioWorkload.READ_RANDOM))
+        .isEmpty();
+    assertThat(
+            FioOutputParser.parse(
+                "{\"jobs\": [{\"read\": {\"iops\": 0}}]}", FioWorkload.READ_RANDOM))
         .isEmpty();
   }
 }

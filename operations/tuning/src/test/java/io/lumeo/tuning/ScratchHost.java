@@ -3,8 +3,8 @@ package io.lumeo.tuning;
 import static io.lumeo.testing.ScriptedCommandRunner.failure;
 import static io.lumeo.testing.ScriptedCommandRunner.success;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 class StorageTunerTest {
   private static final Instant NOW = Instant.parse("2026-11-27T03:00:00Z");
   private static final List<Long> CHUNKS = List.of(64L << 10, 256L << 10);
-  private static final BenchmarkLimits LITTLE = new BenchmarkLimits(16 << 20, Duration.ofSeconds(1), 2);
+  private static final BenchmarkLimits LITTLE =
+      new BenchmarkLimits(16 << 20, Duration.ofSeconds(1), 2);
   private static final ScratchLocation VG = new ScratchLocation.ExistingGroup("vg");
   private static final ScratchLocation DEVICES =
       new ScratchLocation.EmptyDevices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
@@ -234,8 +235,8 @@ class StorageTunerTest {
             return steps == 7;
           }
         };
-    assertThatThrownBy(
-            () -> tuner(ScriptedCommandRunner.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
+    assertThatThrownBy(() ->
+            tuner(ScriptedCommandRunner.answering(host), true, stop).chunkSize(VG, CHUNKS, LITTLE))
         .isInstanceOf(StorageSystemException.Cancelled.class)
         .hasMessageContaining("after 7 of 20 measurements");
     assertThat(host.isAsBefore()).isTrue();
@@ -249,7 +250,8 @@ class StorageTunerTest {
         .containsExactly("vg/lumeo_tune_snap3", "vg/lumeo_tune_thin2", "vg/lumeo_tune_pool1");
     tuner().snapshotCost(VG, LITTLE);
     assertThat(questions.getFirst())
-        .startsWith("remove the leftovers of an earlier benchmark on scripted: vg/lumeo_tune_snap3,");
+        .startsWith(
+            "remove the leftovers of an earlier benchmark on scripted: vg/lumeo_tune_snap3,");
     assertThat(host.isAsBefore()).isTrue();
   }
 
@@ -297,14 +299,19 @@ class StorageTunerTest {
         kept.addAll(
             random.nextBoolean()
                 ? tuner(unreliable, true, ProgressMonitor.none()).layout(place, LITTLE).results()
-                : tuner(unreliable, true, ProgressMonitor.none()).snapshotCost(place, LITTLE).results());
+                : tuner(unreliable, true, ProgressMonitor.none())
+                    .snapshotCost(place, LITTLE)
+                    .results());
         assertThat(host.isAsBefore()).isTrue();
       } catch (StorageSystemException failure) {
         assertThat(unreliable.injectedFaults()).as(failure.getMessage()).isNotEmpty();
         assertThat(kept).isEmpty();
       } finally {
         assertThat(Thread.interrupted())
-            .isEqualTo(unreliable.injectedFaults().contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
+            .isEqualTo(
+                unreliable
+                    .injectedFaults()
+                    .contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
       }
       tuner().removeLeftovers();
       assertThat(host.volumes).containsOnlyKeys("v-root");

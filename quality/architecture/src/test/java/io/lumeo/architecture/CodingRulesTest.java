@@ -1,14 +1,13 @@
 package io.lumeo.architecture;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaModifier;
-
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import java.io.PrintStream;
@@ -28,9 +27,15 @@ class CodingRulesTest {
   };
 
   @Test
-void publicClassesHaveUniqueSimpleNames() {
- assertThat(ProductionCode.CLASSES.stream().filter(JavaClass::isTopLevelClass).filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC)).map(JavaClass::getSimpleName)).isNotEmpty().doesNotHaveDuplicates();
-}
+  void publicClassesHaveUniqueSimpleNames() {
+    assertThat(
+            ProductionCode.CLASSES.stream()
+                .filter(JavaClass::isTopLevelClass)
+                .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+                .map(JavaClass::getSimpleName))
+        .isNotEmpty()
+        .doesNotHaveDuplicates();
+  }
 
   @Test
   void onlyTheCommandPrints() {
@@ -104,7 +109,8 @@ void publicClassesHaveUniqueSimpleNames() {
             .callMethod(Thread.class, "ofVirtual"));
   }
 
-  /// Databind takes longer to start than a command may take in all; `JsonRecordMapper` is the mapper.
+  /// Databind takes longer to start than a command may take in all; `JsonRecordMapper` is the
+  /// mapper.
   @Test
   void thereIsOneMapper() {
     check(noClasses().should().dependOnClassesThat().resideInAPackage("tools.jackson.databind.."));

@@ -1,55 +1,46 @@
 package io.lumeo.architecture;
 
-import java.util.Set;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.sun.source.tree.ClassTree;
-import com.sun.source.tree.MethodTree;
-import com.sun.source.tree.VariableTree;
-import com.sun.source.tree.LiteralTree;
-import com.sun.source.tree.Tree;
 import com.sun.source.tree.CompilationUnitTree;
-import com.sun.source.util.JavacTask;
+import com.sun.source.tree.MethodTree;
+import com.sun.source.tree.Tree;
 import com.sun.source.util.TreePath;
-import com.sun.source.util.TreePathScanner;
-import com.sun.source.util.Trees;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import javax.tools.ToolProvider;
 import javax.lang.model.element.Modifier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks the Javadoc rules of CODE.md.
 class JavadocTest {
-  private static final Pattern MISSING_OR_INDIRECT = Pattern.compile("^($|@|(What|Who|Whoever|Where|How) )");
+  private static final Pattern MISSING_OR_INDIRECT =
+      Pattern.compile("^($|@|(What|Who|Whoever|Where|How) )");
 
   @Test
   void everyTopLevelClassStartsWithASummary() {
     assertThat(SourceElement.ALL)
-        .filteredOn(element -> element.path().getParentPath().getLeaf() instanceof CompilationUnitTree)
+        .filteredOn(
+            element -> element.path().getParentPath().getLeaf() instanceof CompilationUnitTree)
         .isNotEmpty()
         .filteredOn(type -> MISSING_OR_INDIRECT.matcher(type.javadoc()).find())
         .isEmpty();
   }
 
-  /// A method may document the subclasses that it really throws instead of the declared type. An overriding method inherits its documentation.
+  /// A method may document the subclasses that it really throws instead of the declared type. An
+  /// overriding method inherits its documentation.
   @Test
   void publicMethodsDocumentTheirExceptions() {
     assertThat(SourceElement.ALL)
-        .filteredOn(element -> element.tree() instanceof MethodTree method && !method.getThrows().isEmpty() && !method.getModifiers().toString().contains("@Override"))
+        .filteredOn(element ->
+            element.tree() instanceof MethodTree method
+                && !method.getThrows().isEmpty()
+                && !method.getModifiers().toString().contains("@Override"))
         .filteredOn(method -> isPublic(method.path()) && !method.file().startsWith("quality"))
         .isNotEmpty()
-        .filteredOn(method -> method.javadoc().lines().filter(line -> line.startsWith("@throws")).count() < ((MethodTree) method.tree()).getThrows().size())
+        .filteredOn(method ->
+            method.javadoc().lines().filter(line -> line.startsWith("@throws")).count()
+                < ((MethodTree) method.tree()).getThrows().size())
         .isEmpty();
   }
 
@@ -63,7 +54,8 @@ class JavadocTest {
   }
 
   private static boolean isPublic(Set<Modifier> modifiers, TreePath owner) {
-    boolean implicit = owner.getLeaf().getKind() == Tree.Kind.INTERFACE && !modifiers.contains(Modifier.PRIVATE);
+    boolean implicit =
+        owner.getLeaf().getKind() == Tree.Kind.INTERFACE && !modifiers.contains(Modifier.PRIVATE);
     return (implicit || modifiers.contains(Modifier.PUBLIC)) && isPublic(owner);
   }
 }

@@ -384,7 +384,8 @@ class LayersTest {
       var file = Path.of(type.getSource().orElseThrow().getUri());
       ranks.put(
           type.getName(),
-          ProductionCode.LAYERS.indexOf(ProductionCode.ROOT.relativize(file).getName(0).toString()));
+          ProductionCode.LAYERS.indexOf(
+              ProductionCode.ROOT.relativize(file).getName(0).toString()));
     }
     assertThat(Set.copyOf(ranks.values())).hasSameSizeAs(ProductionCode.LAYERS).doesNotContain(-1);
     assertThat(

@@ -20,7 +20,8 @@ class ProblemsAreDataTest {
     assertThat(sourcesMatching("(?<![\\w/=])lumeo [a-z\"-]|add\\(\"lumeo\"\\)"))
         .filteredOn(file ->
             Stream.of("app/cli", "app/server", "quality")
-                .noneMatch(module -> file.startsWith(ProductionCode.ROOT.resolve(module).normalize())))
+                .noneMatch(
+                    module -> file.startsWith(ProductionCode.ROOT.resolve(module).normalize())))
         .map(ProblemsAreDataTest::className)
         .isNotEmpty()
         .isSubsetOf(

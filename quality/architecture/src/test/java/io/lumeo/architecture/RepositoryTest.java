@@ -205,7 +205,8 @@ class RepositoryTest {
       for (var line : text(file).lines().toList()) {
         number++;
         if (pattern.matcher(line).find()) {
-          found.add("%s:%d: %s".formatted(ProductionCode.ROOT.relativize(file), number, line.strip()));
+          found.add(
+              "%s:%d: %s".formatted(ProductionCode.ROOT.relativize(file), number, line.strip()));
         }
       }
     }
@@ -220,7 +221,8 @@ class RepositoryTest {
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     var names = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    var files = names.lines().map(ProductionCode.ROOT::resolve).filter(Files::isRegularFile).toList();
+    var files =
+        names.lines().map(ProductionCode.ROOT::resolve).filter(Files::isRegularFile).toList();
     assertThat(files).hasSizeGreaterThan(20);
     return files;
   }

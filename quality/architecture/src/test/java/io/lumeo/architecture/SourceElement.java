@@ -1,31 +1,22 @@
 package io.lumeo.architecture;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.source.tree.ClassTree;
-import com.sun.source.tree.MethodTree;
-import com.sun.source.tree.VariableTree;
 import com.sun.source.tree.LiteralTree;
+import com.sun.source.tree.MethodTree;
 import com.sun.source.tree.Tree;
-import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.VariableTree;
 import com.sun.source.util.JavacTask;
 import com.sun.source.util.TreePath;
 import com.sun.source.util.TreePathScanner;
 import com.sun.source.util.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import javax.lang.model.element.Modifier;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// A declaration or a string literal in the main sources, as the compiler's parser sees it.
 ///
@@ -34,29 +25,43 @@ import org.junit.jupiter.params.provider.ValueSource;
 record SourceElement(TreePath path, String text, String javadoc) {
   static final List<SourceElement> ALL = parse(ProductionCode.sourceFiles());
 
-  Tree tree() { return path.getLeaf(); }
+  Tree tree() {
+    return path.getLeaf();
+  }
 
   /// The source file, relative to the repository root.
-  Path file() { return ProductionCode.ROOT.relativize(Path.of(path.getCompilationUnit().getSourceFile().toUri())); }
+  Path file() {
+    return ProductionCode.ROOT.relativize(
+        Path.of(path.getCompilationUnit().getSourceFile().toUri()));
+  }
 
   @Override
-  public String toString() { return file().getFileName() + ": " + text; }
+  public String toString() {
+    return file().getFileName() + ": " + text;
+  }
 
   private static List<SourceElement> parse(List<Path> sources) {
     var compiler = ToolProvider.getSystemJavaCompiler();
     try (var files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
-      var task = (JavacTask) compiler.getTask(null, files, null, null, null, files.getJavaFileObjectsFromPaths(sources));
+      var task =
+          (JavacTask)
+              compiler.getTask(
+                  null, files, null, null, null, files.getJavaFileObjectsFromPaths(sources));
       var collector = new ElementCollector(Trees.instance(task));
       task.parse().forEach(unit -> collector.scan(unit, null));
       return List.copyOf(collector.elements);
-    } catch (IOException e) { throw new UncheckedIOException(e); }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static final class ElementCollector extends TreePathScanner<Void, Void> {
     private final List<SourceElement> elements = new ArrayList<>();
     private final Trees trees;
 
-    ElementCollector(Trees trees) { this.trees = trees; }
+    ElementCollector(Trees trees) {
+      this.trees = trees;
+    }
 
     @Override
     public Void scan(Tree tree, Void unused) {

@@ -1,33 +1,18 @@
 package io.lumeo.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import com.sun.source.tree.ClassTree;
-import com.sun.source.tree.MethodTree;
-import com.sun.source.tree.VariableTree;
-import com.sun.source.tree.LiteralTree;
-import com.sun.source.tree.Tree;
-import com.sun.source.tree.CompilationUnitTree;
-import com.sun.source.util.JavacTask;
-import com.sun.source.util.TreePath;
-import com.sun.source.util.TreePathScanner;
-import com.sun.source.util.Trees;
+
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.ArrayList;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.tools.ToolProvider;
-import javax.lang.model.element.Modifier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Keeps nonstandard terms out of names and messages. A word that also has a standard meaning, such as "copy" or "watch", is rejected only in the phrases listed here.
+/// Keeps nonstandard terms out of names and messages. A word that also has a standard meaning, such
+/// as "copy" or "watch", is rejected only in the phrases listed here.
 class TerminologyTest {
   /// Each line is a regular expression and the term to use instead.
   private static final String TERMS =
@@ -62,7 +47,7 @@ class TerminologyTest {
       """;
 
   /// Defined by Prometheus, Ceph and coreutils.
-private static final List<String> FOREIGN_NAMES = List.of("_sum", "stat_sum", "SHA256SUMS");
+  private static final List<String> FOREIGN_NAMES = List.of("_sum", "stat_sum", "SHA256SUMS");
 
   private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|_");
 
@@ -78,23 +63,40 @@ private static final List<String> FOREIGN_NAMES = List.of("_sum", "stat_sum", "S
   @Test
   void namesAndMessagesUseStandardTerms() {
     assertThat(SourceElement.ALL).isNotEmpty();
-    assertThat(SourceElement.ALL.stream().map(SourceElement::text).distinct().filter(text -> !FOREIGN_NAMES.contains(text)).flatMap(TerminologyTest::violations)).isEmpty();
+    assertThat(
+            SourceElement.ALL.stream()
+                .map(SourceElement::text)
+                .distinct()
+                .filter(text -> !FOREIGN_NAMES.contains(text))
+                .flatMap(TerminologyTest::violations))
+        .isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"base/problem/src/main/resources/io/lumeo/problem/messages.properties", "app/console/src/main/web/messages/en.ts"})
+  @ValueSource(
+      strings = {
+        "base/problem/src/main/resources/io/lumeo/problem/messages.properties",
+        "app/console/src/main/web/messages/en.ts"
+      })
   void messageCatalogsUseStandardTerms(String file) throws IOException {
-    assertThat(Files.readString(ProductionCode.ROOT.resolve(file)).lines().flatMap(TerminologyTest::violations)).isEmpty();
+    assertThat(
+            Files.readString(ProductionCode.ROOT.resolve(file))
+                .lines()
+                .flatMap(TerminologyTest::violations))
+        .isEmpty();
   }
 
   @Test
   void termsAreFoundInCompoundNamesButNotInsideOtherWords() {
-    assertThat(List.of("stateFolder", "LOCK_PATIENCE", "ReplicaMending", "no room left")).allSatisfy(text -> assertThat(violations(text)).hasSize(1));
+    assertThat(List.of("stateFolder", "LOCK_PATIENCE", "ReplicaMending", "no room left"))
+        .allSatisfy(text -> assertThat(violations(text)).hasSize(1));
     assertThat(violations("checksum headroom recommend erasureCoded")).isEmpty();
   }
 
   private static Stream<String> violations(String text) {
     var spaced = WORD_BOUNDARY.matcher(text).replaceAll(" ");
-    return RULES.stream().filter(rule -> rule.pattern().matcher(spaced).find()).map(rule -> "%s [use: %s]".formatted(text, rule.replacement()));
+    return RULES.stream()
+        .filter(rule -> rule.pattern().matcher(spaced).find())
+        .map(rule -> "%s [use: %s]".formatted(text, rule.replacement()));
   }
 }

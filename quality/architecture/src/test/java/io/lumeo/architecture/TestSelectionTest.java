@@ -70,12 +70,15 @@ class TestSelectionTest {
 
   @Test
   void aTestAffectsItsModuleAloneAndAFixtureThoseThatUseIt() {
-    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/plan/LvmChangeValidatorTest.java"))
+    assertThat(
+            affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/plan/LvmChangeValidatorTest.java"))
         .contains("module drivers/lvm")
         .doesNotContain("module app/server", "test LvmGrowthIT");
     assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))
         .contains("module operations/agent", "module app/server");
-    assertThat(affectedBy(COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/OnDiskVolumeGroup.java"))
+    assertThat(
+            affectedBy(
+                COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/OnDiskVolumeGroup.java"))
         .contains("test LvmGrowthIT")
         .doesNotContain("test QemuReadsOurExportIT");
   }
@@ -84,7 +87,8 @@ class TestSelectionTest {
   void aDocumentAffectsTheTestsThatReadIt() {
     assertThat(affectedBy("docs/how-to/lvm.md")).contains("test LvmDocsIT");
     assertThat(affectedBy("docs/how-to/pools.md")).contains("test EveryCommandInTheDocsIT");
-    assertThat(affectedBy("docs/how-to/troubleshooting.md")).contains("test TroubleshootingGuideIT");
+    assertThat(affectedBy("docs/how-to/troubleshooting.md"))
+        .contains("test TroubleshootingGuideIT");
     assertThat(affectedBy("docs/grafana/lumeo-pool.json")).contains("module operations/alerts");
     assertThat(affectedBy("docs/design/locking.md")).isEqualTo(affectedBy(""));
   }
@@ -99,7 +103,11 @@ class TestSelectionTest {
 
   private static List<String> affectedBy(String file) {
     return ExternalTool.named("sh")
-        .run("-c", "echo \"$1\" | \"$0\"", ProductionCode.ROOT.resolve("quality/check/affected"), file)
+        .run(
+            "-c",
+            "echo \"$1\" | \"$0\"",
+            ProductionCode.ROOT.resolve("quality/check/affected"),
+            file)
         .expectSuccess()
         .stdout()
         .lines()

@@ -35,9 +35,10 @@ class TranslationsTest {
   /// Translations, each with the page it is of. The first page of the manual is a list of its own.
   private static Map<Path, Path> pages() throws IOException {
     var docs = ProductionCode.ROOT.resolve("docs");
-var chinese = docs.resolve("zh-CN");
+    var chinese = docs.resolve("zh-CN");
     var pages = new TreeMap<Path, Path>();
-    pages.put(ProductionCode.ROOT.resolve("README.zh-CN.md"), ProductionCode.ROOT.resolve("README.md"));
+    pages.put(
+        ProductionCode.ROOT.resolve("README.zh-CN.md"), ProductionCode.ROOT.resolve("README.md"));
     try (var chapters = Files.walk(chinese)) {
       chapters
           .filter(chapter -> Files.isRegularFile(chapter) && !chapter.endsWith("README.md"))

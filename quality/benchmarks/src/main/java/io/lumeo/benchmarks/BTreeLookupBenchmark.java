@@ -2,8 +2,8 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.persistentdata.BTree;
-import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.BTreeValueType;
+import io.lumeo.persistentdata.TransactionManager;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.TreeMap;

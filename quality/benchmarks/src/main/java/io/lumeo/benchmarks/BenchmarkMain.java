@@ -5,9 +5,9 @@ import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
 import io.lumeo.benchmarks.cluster.StoreBenchmark;
 import io.lumeo.benchmarks.hosts.AgentBenchmark;
-import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
-import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
 import io.lumeo.benchmarks.hosts.DoctorBenchmark;
+import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
+import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -103,7 +103,8 @@ public final class BenchmarkMain {
     }
   }
 
-  private void renew(Map<String, List<BenchmarkResult>> measured) throws IOException, InterruptedException {
+  private void renew(Map<String, List<BenchmarkResult>> measured)
+      throws IOException, InterruptedException {
     var report = new BenchmarkReport(LocalDate.now(ZoneOffset.UTC), MachineDescription.lines());
     for (var chapter : CHAPTERS) {
       if (measured.keySet().containsAll(chapter.parts())) {
@@ -123,7 +124,8 @@ public final class BenchmarkMain {
     return figures;
   }
 
-  private List<BenchmarkResult> part(String name) throws IOException, InterruptedException, RunnerException {
+  private List<BenchmarkResult> part(String name)
+      throws IOException, InterruptedException, RunnerException {
     return switch (name) {
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);

@@ -6,7 +6,8 @@ package io.lumeo.benchmarks;
 /// @param measured the raw medians, as text
 /// @param value the ratio or quantity that the target applies to; NaN if the peer has none
 /// @param unit printed after it: `×`, ` ms`, ` MiB`
-public record BenchmarkResult(String what, String measured, double value, String unit, Target target) {
+public record BenchmarkResult(
+    String what, String measured, double value, String unit, Target target) {
 
   /// The goal for a result.
   public sealed interface Target {

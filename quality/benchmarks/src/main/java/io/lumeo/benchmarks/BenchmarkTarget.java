@@ -9,8 +9,10 @@ interface BenchmarkTarget extends AutoCloseable {
   String name();
 
   /// Serves a volume of `sizeBytes` whose state is `ground`, and says where. A new one each time,
-  /// but one for [NbdWorkload.InitialState#MAPPED] may be kept. A volume served before is no longer served.
-  String serve(NbdWorkload.InitialState ground, long sizeBytes) throws IOException, InterruptedException;
+  /// but one for [NbdWorkload.InitialState#MAPPED] may be kept. A volume served before is no longer
+  /// served.
+  String serve(NbdWorkload.InitialState ground, long sizeBytes)
+      throws IOException, InterruptedException;
 
   @Override
   void close() throws IOException;

@@ -20,7 +20,8 @@ final class FlushBenchmark {
 
   private FlushBenchmark() {}
 
-  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch)
+      throws IOException, InterruptedException {
     var directory = scratch.resolve("flushes");
     try (var ours = LumeoUpTarget.start(lumeo, directory.resolve("lumeo"));
         var file = new RawFileTarget(directory.resolve("raw"));

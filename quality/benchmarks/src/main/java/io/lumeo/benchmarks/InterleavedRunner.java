@@ -27,7 +27,8 @@ record InterleavedRunner(BenchmarkTarget ours, List<? extends BenchmarkTarget> p
     for (int round = -1; round < rounds; round++) {
       for (var contestant : all) {
         var rate = turn.requestsPerSecond(contestant);
-        BenchmarkProgressLog.print("%-48s %-20s %,12.0f/s".formatted(title, contestant.name(), rate));
+        BenchmarkProgressLog.print(
+            "%-48s %-20s %,12.0f/s".formatted(title, contestant.name(), rate));
         if (round >= 0) {
           rates.computeIfAbsent(contestant.name(), _ -> new ArrayList<>()).add(rate);
         }
@@ -45,7 +46,8 @@ record InterleavedRunner(BenchmarkTarget ours, List<? extends BenchmarkTarget> p
         .toList();
   }
 
-  private static BenchmarkResult figure(String what, List<Double> ours, List<Double> theirs, Target target) {
+  private static BenchmarkResult figure(
+      String what, List<Double> ours, List<Double> theirs, Target target) {
     return new BenchmarkResult(
         what,
         "%,.0f/s beside %,.0f/s".formatted(Medians.median(ours), Medians.median(theirs)),

@@ -23,7 +23,8 @@ final class LumeoUpTarget implements BenchmarkTarget {
   }
 
   /// Serves the pool in `directory`, making one if there is none.
-  static LumeoUpTarget start(Path command, Path directory) throws IOException, InterruptedException {
+  static LumeoUpTarget start(Path command, Path directory)
+      throws IOException, InterruptedException {
     Files.createDirectories(directory);
     var program =
         BenchmarkSubprocess.start(

@@ -22,7 +22,8 @@ final class MetadataBenchmark {
 
   private MetadataBenchmark() {}
 
-  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch)
+      throws IOException, InterruptedException {
     var figures = new ArrayList<BenchmarkResult>();
     for (int runLength : new int[] {1, 10, 1000}) {
       var metadata = create(scratch, runLength);
@@ -79,7 +80,11 @@ final class MetadataBenchmark {
         "%,.0f ms : %,.0f ms".formatted(Medians.median(ourMillis), Medians.median(theirMillis));
     BenchmarkProgressLog.print("%-48s %s".formatted(what, medians));
     return new BenchmarkResult(
-        what, medians, Medians.ofRatios(ourMillis, theirMillis), "×", new BenchmarkResult.Target.AtMost(1));
+        what,
+        medians,
+        Medians.ofRatios(ourMillis, theirMillis),
+        "×",
+        new BenchmarkResult.Target.AtMost(1));
   }
 
   private static double millis(List<String> command) throws IOException, InterruptedException {

@@ -16,7 +16,10 @@ enum NbdWorkload {
   WRITE_AFTER_SNAPSHOT(
       "4 KiB random write just after a snapshot", "randwrite", 4096, InitialState.SNAPSHOTTED),
   SEQUENTIAL_WRITE_AFTER_SNAPSHOT(
-      "256 KiB sequential write just after a snapshot", "write", 256 << 10, InitialState.SNAPSHOTTED);
+      "256 KiB sequential write just after a snapshot",
+      "write",
+      256 << 10,
+      InitialState.SNAPSHOTTED);
 
   /// The state of the volume when a workload starts.
   enum InitialState {

@@ -2,9 +2,9 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.block.FileDevice;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -42,7 +42,8 @@ final class PoolOpenBenchmark {
 
   private static PoolFiles create(Path directory) throws IOException {
     var files = PoolFiles.in(directory);
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(files, format)) {
       var origin = volumes.createVolume("origin", 256L << 20, Set.of(), null, null);
       volumes.createSnapshots(

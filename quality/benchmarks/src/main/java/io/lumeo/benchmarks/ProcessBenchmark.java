@@ -14,7 +14,8 @@ final class ProcessBenchmark {
 
   private ProcessBenchmark() {}
 
-  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch)
+      throws IOException, InterruptedException {
     return List.of(start(lumeo), memory(lumeo, scratch));
   }
 
@@ -32,7 +33,8 @@ final class ProcessBenchmark {
         "`lumeo --version`", "median of " + STARTS, median, " ms", new Target.AtMost(1500));
   }
 
-  private static BenchmarkResult memory(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  private static BenchmarkResult memory(Path lumeo, Path scratch)
+      throws IOException, InterruptedException {
     var directory = scratch.resolve("large");
     SyntheticLargePool.create(directory, MAPPED_BYTES);
     try (var server = LumeoUpTarget.start(lumeo, directory)) {
@@ -49,7 +51,8 @@ final class ProcessBenchmark {
           "--time_based",
           "--runtime=" + SECONDS);
       var peakMebibytes = ProcessStats.peakResidentBytes(server.pid()) / (double) (1 << 20);
-      BenchmarkProgressLog.print("%-48s %,.0f MiB".formatted("resident, 1 TiB mapped, under load", peakMebibytes));
+      BenchmarkProgressLog.print(
+          "%-48s %,.0f MiB".formatted("resident, 1 TiB mapped, under load", peakMebibytes));
       return new BenchmarkResult(
           "resident at most, serving a mapped 1 TiB volume",
           "4 KiB random reads and writes, queue depth 32, " + SECONDS + " s",

@@ -50,7 +50,8 @@ final class RestLoadGenerator implements AutoCloseable {
   }
 
   /// Returns when all subscribers are connected.
-  static RestLoadGenerator gather(BenchmarkRestClient api) throws IOException, InterruptedException {
+  static RestLoadGenerator gather(BenchmarkRestClient api)
+      throws IOException, InterruptedException {
     var crowd = new RestLoadGenerator(api);
     for (int i = 0; i < WATCHERS; i++) {
       var stream = api.events();

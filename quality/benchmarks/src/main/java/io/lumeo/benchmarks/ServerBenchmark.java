@@ -23,7 +23,8 @@ final class ServerBenchmark {
 
   private ServerBenchmark() {}
 
-  static List<BenchmarkResult> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
+  static List<BenchmarkResult> run(Path lumeo, Path scratch)
+      throws IOException, InterruptedException {
     var directory = scratch.resolve("server");
     var figures = new ArrayList<>(starts(lumeo, directory));
     try (var server = LumeoUpTarget.start(lumeo, directory)) {
@@ -65,7 +66,8 @@ final class ServerBenchmark {
                 new Target.None())));
   }
 
-  private static BenchmarkResult atRest(LumeoUpTarget server) throws IOException, InterruptedException {
+  private static BenchmarkResult atRest(LumeoUpTarget server)
+      throws IOException, InterruptedException {
     server.runFor(AT_REST);
     return BenchmarkProgressLog.logged(
         new BenchmarkResult(
@@ -76,7 +78,8 @@ final class ServerBenchmark {
             new Target.None()));
   }
 
-  private static List<BenchmarkResult> load(LumeoUpTarget server) throws IOException, InterruptedException {
+  private static List<BenchmarkResult> load(LumeoUpTarget server)
+      throws IOException, InterruptedException {
     var api = server.api();
     for (int i = 0; i < VOLUMES; i++) {
       api.post(
@@ -96,7 +99,9 @@ final class ServerBenchmark {
       asked.add(crowd.ask(MEASURED.dividedBy(2)));
       var end = mebibytes(ProcessStats.residentBytes(server.pid()));
       var figures = new ArrayList<BenchmarkResult>();
-      asked.kinds().forEach(kind -> figures.add(BenchmarkProgressLog.logged(latency(kind, asked.of(kind)))));
+      asked
+          .kinds()
+          .forEach(kind -> figures.add(BenchmarkProgressLog.logged(latency(kind, asked.of(kind)))));
       figures.add(BenchmarkProgressLog.logged(latency("all of them", asked.all())));
       figures.add(BenchmarkProgressLog.logged(failures(asked, crowd)));
       figures.add(
@@ -121,11 +126,15 @@ final class ServerBenchmark {
         SOON);
   }
 
-  private static BenchmarkResult failures(RestLoadGenerator.LoadResult asked, RestLoadGenerator crowd)
+  private static BenchmarkResult failures(
+      RestLoadGenerator.LoadResult asked, RestLoadGenerator crowd)
       throws IOException, InterruptedException {
     var failures = asked.failures();
     failures.addAll(crowd.missed());
-    failures.stream().distinct().limit(10).forEach(failure -> BenchmarkProgressLog.print("failed: " + failure));
+    failures.stream()
+        .distinct()
+        .limit(10)
+        .forEach(failure -> BenchmarkProgressLog.print("failed: " + failure));
     int all = asked.all().count() + RestLoadGenerator.WATCHERS;
     return new BenchmarkResult(
         "requests and watchers that failed",

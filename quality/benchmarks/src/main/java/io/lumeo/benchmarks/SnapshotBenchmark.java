@@ -2,10 +2,10 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.PoolConnector;
-import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -54,12 +54,14 @@ final class SnapshotBenchmark {
     BenchmarkResult of(ThinVolumeManager volumes) throws IOException, StorageSystemException;
   }
 
-  private static BenchmarkResult measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
+  private static BenchmarkResult measure(
+      Path scratch, long mappedBytes, int behind, Measurement measurement)
       throws IOException, InterruptedException {
     var shared = Path.of("/dev/shm");
     var directory =
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-snapshot");
-    try (var volumes = ThinVolumeManager.open(SyntheticLargePool.create(directory, mappedBytes), null)) {
+    try (var volumes =
+        ThinVolumeManager.open(SyntheticLargePool.create(directory, mappedBytes), null)) {
       if (behind > 0) {
         var origin = volumes.get(SyntheticLargePool.VOLUME).id();
         volumes.createSnapshots(
@@ -77,7 +79,8 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot, which commits, and a change of the transaction id, which is a commit and
   /// nothing else.
-  private static BenchmarkResult commits(String what, ThinVolumeManager volumes) throws IOException {
+  private static BenchmarkResult commits(String what, ThinVolumeManager volumes)
+      throws IOException {
     var snapshots = new ArrayList<Double>();
     var commits = new ArrayList<Double>();
     for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
@@ -91,13 +94,15 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(snapshots), Medians.median(commits), new Target.AtMost(1));
   }
 
-  /// In turns: a snapshot through [PoolStorageSystem], planned and applied, and one asked of the pool
-  /// directly. Both are deleted again, since a plan costs more with every volume there is.
-  private static BenchmarkResult plans(String what, ThinVolumeManager volumes) throws IOException, StorageSystemException {
+  /// In turns: a snapshot through [PoolStorageSystem], planned and applied, and one asked of the
+  /// pool directly. Both are deleted again, since a plan costs more with every volume there is.
+  private static BenchmarkResult plans(String what, ThinVolumeManager volumes)
+      throws IOException, StorageSystemException {
     var direct = new PoolHandle(volumes, ExportController.NONE).nonClosingView();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
-        new PoolStorageSystem("pool", new DirectPoolAccess(direct), state, InstantSource.system(), new Random(1));
+        new PoolStorageSystem(
+            "pool", new DirectPoolAccess(direct), state, InstantSource.system(), new Random(1));
     var origin = volumes.uuid(volumes.get(SyntheticLargePool.VOLUME));
     var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
     var planned = new ArrayList<Double>();
@@ -129,7 +134,8 @@ final class SnapshotBenchmark {
     }
   }
 
-  private static BenchmarkResult figure(String what, double snapshot, double commit, Target target) {
+  private static BenchmarkResult figure(
+      String what, double snapshot, double commit, Target target) {
     BenchmarkProgressLog.print("%-48s %.3f ms beside %.3f ms".formatted(what, snapshot, commit));
     return new BenchmarkResult(
         what,

@@ -17,7 +17,8 @@ final class SyntheticLargePool {
   private SyntheticLargePool() {}
 
   /// Makes the pool in `directory`, with as much data free as the device has mapped.
-  static PoolFiles create(Path directory, long mappedBytes) throws IOException, InterruptedException {
+  static PoolFiles create(Path directory, long mappedBytes)
+      throws IOException, InterruptedException {
     var files = PoolFiles.in(Files.createDirectories(directory));
     var mapped = mappedBytes / BLOCK_BYTES;
     var xml = directory.resolve("metadata.xml");
@@ -33,7 +34,8 @@ final class SyntheticLargePool {
             .formatted(BLOCK_BYTES / BlockDevice.SECTOR_BYTES, 2 * mapped, mapped, mapped));
     sparse(files.metadata(), metadataBytes(mapped));
     sparse(files.data(), 2 * mappedBytes);
-    BenchmarkSubprocess.run("thin_restore", "-i", xml.toString(), "-o", files.metadata().toString());
+    BenchmarkSubprocess.run(
+        "thin_restore", "-i", xml.toString(), "-o", files.metadata().toString());
     Files.delete(xml);
     return files;
   }

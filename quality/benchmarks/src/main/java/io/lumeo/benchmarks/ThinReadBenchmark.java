@@ -58,7 +58,9 @@ public class ThinReadBenchmark {
     directory = Files.createTempDirectory("lumeo-read");
     var files = PoolFiles.in(directory);
     volumes =
-        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 2 * SIZE_BYTES, 0, PoolOptions.DEFAULT));
+        ThinVolumeManager.create(
+            files,
+            new ThinVolumeManager.FormatOptions(64 << 10, 2 * SIZE_BYTES, 0, PoolOptions.DEFAULT));
     volumes.createVolume("volume", SIZE_BYTES, Set.of(), null, null);
     device = volumes.open("volume");
     file = FileChannel.open(files.data(), StandardOpenOption.READ);

@@ -36,7 +36,8 @@ class BenchmarkReportTest {
   void aSectionThatIsMeasuredAgainTakesItsPlace() throws IOException {
     var old = page("a thing never remarked on", 0.5);
     var report = new BenchmarkReport(LocalDate.of(2026, 12, 19), List.of("processor: two"));
-    var figure = new BenchmarkResult("another", "1/s", 2, "×", new BenchmarkResult.Target.AtLeast(1.5));
+    var figure =
+        new BenchmarkResult("another", "1/s", 2, "×", new BenchmarkResult.Target.AtLeast(1.5));
 
     var added = report.renewed(old, new BenchmarkReport.Section("The server", List.of(figure)));
     assertThat(added)
@@ -51,7 +52,9 @@ class BenchmarkReportTest {
   }
 
   private static String page(String what, double ratio) throws IOException {
-    var figure = new BenchmarkResult(what, "2/s beside 1/s", ratio, "×", new BenchmarkResult.Target.AtLeast(1.5));
+    var figure =
+        new BenchmarkResult(
+            what, "2/s beside 1/s", ratio, "×", new BenchmarkResult.Target.AtLeast(1.5));
     return new BenchmarkReport(LocalDate.of(2026, 11, 27), List.of("processor: one"))
         .text(List.of(new BenchmarkReport.Section("Over NBD", List.of(figure))));
   }

@@ -2,9 +2,9 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.AlertRule;
+import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
 import io.lumeo.alerts.channel.ChannelContext;
@@ -53,12 +53,14 @@ class AlertmanagerTakesOurAlertsIT {
               context,
               log::add);
 
-      alerting.evaluate(List.of(up(), snapshot("quote\" and ünicode", 0.75)), _ -> Optional.empty());
+      alerting.evaluate(
+          List.of(up(), snapshot("quote\" and ünicode", 0.75)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       assertThat(alertmanager.await("/api/v2/alerts", body -> body.contains("SnapshotFull")))
           .contains("\"severity\":\"warning\"", "\"lv\":\"quote\\\" and ünicode\"", "next_steps");
 
-      alerting.evaluate(List.of(up(), snapshot("quote\" and ünicode", 0.95)), _ -> Optional.empty());
+      alerting.evaluate(
+          List.of(up(), snapshot("quote\" and ünicode", 0.95)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       alertmanager.await("/api/v2/alerts", body -> body.contains("\"severity\":\"critical\""));
 

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,7 +80,9 @@ public final class BootedDebian implements AutoCloseable {
         new ArrayList<>(
             List.of("sh", "-c", "echo $$ >\"$0\"/cgroup.procs && exec \"$@\"", cgroup.toString()));
     command.addAll(network);
-    command.addAll(PrivateMountNamespace.with("--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"));
+    command.addAll(
+        PrivateMountNamespace.with(
+            "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"));
     command.addAll(List.of("sh", "-c", BOOT, tree.toString()));
     var debian = new BootedDebian(ExternalTool.of(command).start(), cgroup);
     try {
@@ -133,7 +135,8 @@ public final class BootedDebian implements AutoCloseable {
     var first =
         systemd()
             .orElseThrow(() -> new AssertionError("systemd has ended: " + namespaces.output()));
-    var enter = List.of(ExternalTool.find("nsenter").toString(), "--all", "--target", first.toString());
+    var enter =
+        List.of(ExternalTool.find("nsenter").toString(), "--all", "--target", first.toString());
     var clean = List.of("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root");
     return ExternalTool.of(Stream.of(enter, clean).flatMap(List::stream).toList())
         .within(LONG)
@@ -154,6 +157,8 @@ public final class BootedDebian implements AutoCloseable {
     // A cgroup can be removed once its last process has gone.
     Awaitility.await()
         .untilAsserted(() ->
-            ExternalTool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
+            ExternalTool.named("find")
+                .run(cgroup, "-depth", "-type", "d", "-delete")
+                .expectSuccess());
   }
 }

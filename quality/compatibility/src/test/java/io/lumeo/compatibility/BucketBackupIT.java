@@ -9,8 +9,8 @@ import io.lumeo.copies.buckets.ObjectStore;
 import io.lumeo.copies.buckets.S3ObjectStore;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -62,7 +62,8 @@ class BucketBackupIT {
       assertThat(lumeo("volume copy v " + URL).stderr()).contains("check AWS_SECRET_ACCESS_KEY");
       assertThat(ok("snapshot list")).doesNotContain("v-2");
       variables.put("AWS_SECRET_ACCESS_KEY", key.secret());
-      assertThat(lumeo("bucket list s3://backups/host2").stderr()).contains("use a key that has this permission");
+      assertThat(lumeo("bucket list s3://backups/host2").stderr())
+          .contains("use a key that has this permission");
 
       copyTwo();
       damageAndRepair();
@@ -159,7 +160,8 @@ class BucketBackupIT {
 
   private void damageAndRepair() throws StorageSystemException {
     try (var store =
-        S3ObjectStore.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)))) {
+        S3ObjectStore.open(
+            BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)))) {
       for (var chunk : store.list("chunks/")) {
         if (chunk.sizeBytes() == 4 * MIB) {
           store.put(chunk.key(), noise(4 * MIB));
@@ -187,8 +189,7 @@ class BucketBackupIT {
   private void deleteAll() {
     ok("policy add v --hourly --keep 1"); // gives the pool a configuration, and so a record
     assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would move");
-    var back =
-        ok("bucket delete " + URL + " v@monday").split("to undo: lumeo ", 2)[1].strip();
+    var back = ok("bucket delete " + URL + " v@monday").split("to undo: lumeo ", 2)[1].strip();
     assertThat(ok("bucket list " + URL)).doesNotContain("v@monday");
     assertThat(ok("bucket list " + URL + " --trash"))
         .contains("v@monday")

@@ -2,17 +2,17 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageDriver;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.FakeOidcProvider;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -136,7 +136,8 @@ class ConsoleInChromiumIT {
     var key = new SeriesKey("local", uuid.group(1), SeriesMetric.DATA_USED);
     var now = Instant.now();
     try (var database =
-        StateDatabase.open(Files.createDirectories(directory.resolve("state")).resolve("state.db"))) {
+        StateDatabase.open(
+            Files.createDirectories(directory.resolve("state")).resolve("state.db"))) {
       var samples = TimeSeriesStore.open(database);
       samples.addAll(
           IntStream.rangeClosed(1, HOURS)

@@ -109,7 +109,8 @@ public record DocPageRunner(Path scratch) {
     var script = directory.resolveSibling(directory.getFileName() + ".sh");
     Files.writeString(script, text);
     var line =
-        new ArrayList<>(List.of("timeout", "--kill-after=10", TestTimeouts.LONG_JOB.toSeconds() + "s"));
+        new ArrayList<>(
+            List.of("timeout", "--kill-after=10", TestTimeouts.LONG_JOB.toSeconds() + "s"));
     var options = new ArrayList<>(List.of("--pid", "--fork", "--kill-child", "--mount-proc"));
     options.addAll(namespaces);
     line.addAll(PrivateMountNamespace.with(options.toArray(String[]::new)));

@@ -5,19 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyRequest;
-import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageCapability;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -84,7 +84,8 @@ final class DriverContract {
   private final Set<String> notOfPolicy = new HashSet<>();
   private int names;
 
-  DriverContract(DriverFixture source, DriverFixture target, Random random) throws StorageSystemException {
+  DriverContract(DriverFixture source, DriverFixture target, Random random)
+      throws StorageSystemException {
     this.source = source;
     this.target = target;
     this.targetPool = target.pool();
@@ -176,7 +177,8 @@ final class DriverContract {
   private String snapshot() throws Exception {
     var name = newName();
     var run = new PolicyRunKey(KEEP_TWO.id(), Instant.EPOCH.plusSeconds(names));
-    var tags = SnapshotTags.withCreationTags(SnapshotTags.of(run, volume, new TreeSet<>()), name, true);
+    var tags =
+        SnapshotTags.withCreationTags(SnapshotTags.of(run, volume, new TreeSet<>()), name, true);
     apply(source.system(), new Change.CreateSnapshot(volume, name, null, false, true, tags));
     return remember(name);
   }
@@ -214,9 +216,12 @@ final class DriverContract {
     copies.put(copy.uuid(), snapshots.get(snapshot).clone());
   }
 
-  private CopyResult copy(String snapshot, String name, ProgressMonitor progress) throws StorageSystemException {
+  private CopyResult copy(String snapshot, String name, ProgressMonitor progress)
+      throws StorageSystemException {
     return new SnapshotCopier(source.system(), target.system(), DriverContract::apply)
-        .copy(new SnapshotCopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"), progress);
+        .copy(
+            new SnapshotCopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"),
+            progress);
   }
 
   /// Stops a copy during its transfer or its verification, tries to use it, and resumes it.
@@ -253,7 +258,8 @@ final class DriverContract {
             .toList();
     // The host's clock may be a little ahead of ours.
     for (var verdict :
-        RetentionPlanner.plan(facts, KEEP_TWO, Instant.now().plus(Duration.ofHours(1))).verdicts()) {
+        RetentionPlanner.plan(facts, KEEP_TWO, Instant.now().plus(Duration.ofHours(1)))
+            .verdicts()) {
       if (!verdict.keep()) {
         var uuid = verdict.snapshot().uuid();
         assertThat(notOfPolicy).doesNotContain(uuid);
@@ -303,7 +309,8 @@ final class DriverContract {
     return prefix + "-" + ++names;
   }
 
-  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException {
+  private static PlanOutcome apply(StorageSystem system, Change change)
+      throws StorageSystemException {
     return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
   }
 

@@ -5,18 +5,18 @@ import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.PoolConnector;
-import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.InMemoryStorageSystem;
-import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.rig.CephTestCluster;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -67,7 +67,8 @@ class DriverContractIT {
               InstantSource.system(),
               new Random());
       var site =
-          new DriverFixture.OfDevices(system, PoolServerClient.find(served).orElseThrow()::open, true);
+          new DriverFixture.OfDevices(
+              system, PoolServerClient.find(served).orElseThrow()::open, true);
       runBothWays(site, site("other", other), random, 1);
     }
   }
@@ -113,7 +114,8 @@ class DriverContractIT {
 
   @SeededTest(seeds = 1, nightly = 2)
   void ceph(Random random) throws Exception {
-    try (var rig = CephTestCluster.start(directory.resolve("c"), CephTestCluster.Release.INSTALLED);
+    try (var rig =
+            CephTestCluster.start(directory.resolve("c"), CephTestCluster.Release.INSTALLED);
         var other = newPool("other", 64 << 10)) {
       var system =
           CephDriver.openOnHost(
@@ -137,7 +139,8 @@ class DriverContractIT {
         new InMemoryStorageSystem("memory", InstantSource.system())
             .group("vg", 1L << 30)
             .thinPool("vg", "pool", 256 << 20, 8 << 20);
-    new SnapshotNameContract(system, system.basicInventory().pool("pool").orElseThrow().uuid()).run();
+    new SnapshotNameContract(system, system.basicInventory().pool("pool").orElseThrow().uuid())
+        .run();
   }
 
   private static void checkSnapshotNames(DriverFixture site) throws Exception {

@@ -7,8 +7,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.plan.Change;
@@ -172,7 +172,8 @@ interface DriverFixture {
     }
 
     @Override
-    public boolean write(Volume volume, VolumeRange range, byte value) throws StorageSystemException {
+    public boolean write(Volume volume, VolumeRange range, byte value)
+        throws StorageSystemException {
       return change(
           volume, "write -P %d %d %d".formatted(value, range.offset(), range.lengthBytes()));
     }
@@ -193,7 +194,8 @@ interface DriverFixture {
     }
 
     @Override
-    public boolean holds(Volume volume, byte[] expected) throws StorageSystemException, IOException {
+    public boolean holds(Volume volume, byte[] expected)
+        throws StorageSystemException, IOException {
       Files.deleteIfExists(scratch);
       rig.rbd("export", spec(volume), scratch);
       return Arrays.equals(Files.readAllBytes(scratch), expected);

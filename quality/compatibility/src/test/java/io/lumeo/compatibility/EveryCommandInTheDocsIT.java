@@ -1,12 +1,11 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.compatibility.cluster.ClusterTutorialIT;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.ceph.CephInTheManualIT;
 import io.lumeo.compatibility.cluster.ClusterMaintenanceDocsIT;
 import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
+import io.lumeo.compatibility.cluster.ClusterTutorialIT;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +37,8 @@ public class EveryCommandInTheDocsIT {
   /// at night.
   public static final String UPGRADE = "cluster-upgrade.md";
 
-  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFileStoreIT] runs it
-  /// at night.
+  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFileStoreIT]
+  /// runs it at night.
   public static final String FILES = "cluster-files.md";
 
   /// One more cluster: [io.lumeo.compatibility.cluster.ClusterErasureIT] runs it at night.
@@ -68,14 +67,15 @@ public class EveryCommandInTheDocsIT {
       return files
           .sorted()
           .filter(file -> file.toString().endsWith(".md"))
-          .filter(file -> !file.startsWith(ROOT.resolve("docs/zh-CN"))) // the same commands once more
+          .filter(
+              file -> !file.startsWith(ROOT.resolve("docs/zh-CN"))) // the same commands once more
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE))
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE_OF_COPIES))
           .filter(document -> !document.file().endsWith(CephInTheManualIT.PAGE))
           .filter(document -> !document.steps().isEmpty())
-          .filter(
-              document -> ClusterMaintenanceDocsIT.PAGES.stream().noneMatch(document.file()::endsWith))
+          .filter(document ->
+              ClusterMaintenanceDocsIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(
               document -> ClusterSetUpPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
@@ -83,7 +83,7 @@ public class EveryCommandInTheDocsIT {
           .filter(document -> !document.file().endsWith("how-to/" + FILES))
           .filter(document -> !document.file().endsWith("how-to/" + ERASURE))
           .filter(document -> !document.file().endsWith(BACKUP))
-.filter(document -> !document.file().endsWith(ClusterTutorialIT.PAGE))
+          .filter(document -> !document.file().endsWith(ClusterTutorialIT.PAGE))
           .toList();
     }
   }

@@ -85,7 +85,8 @@ class EveryCommandIsDocumentedIT {
     var path = new ArrayList<String>();
     for (var word : call.group(1).strip().split(" ", -1)) {
       var subcommands = commands.getOrDefault(String.join(" ", path), Set.of());
-      if (subcommands.isEmpty() || path.equals(List.of("help"))) { break; // What follows are its arguments.
+      if (subcommands.isEmpty() || path.equals(List.of("help"))) {
+        break; // What follows are its arguments.
       }
       assertThat(subcommands).as(call.group()).contains(word);
       path.add(word);
@@ -142,7 +143,7 @@ class EveryCommandIsDocumentedIT {
         names.add(matcher.group(1));
       }
     }
-    
+
     return names;
   }
 

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /// A documentation page as a script: its `sh` blocks, each optionally followed by a `console` block
 /// with the expected output. There `…` matches any text, and a line of only `…` any lines.
@@ -76,8 +75,6 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
     }
     return new ExecutableDocPage(file, List.copyOf(steps));
   }
-
-  
 
   /// The page as one script for bash, each step announced by a line `@@ ` and its number.
   public String script() {

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -2,8 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.FileSystems;
@@ -162,7 +162,8 @@ class FirstUseOfACheckoutIT {
     var withoutNpm = Files.createDirectory(scratch.resolve("without-npm"));
     for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "rm")) {
       Files.createSymbolicLink(
-          withoutNpm.resolve(program), Path.of(ExternalTool.named("which").run(program).stdout().strip()));
+          withoutNpm.resolve(program),
+          Path.of(ExternalTool.named("which").run(program).stdout().strip()));
     }
     var tool = ExternalTool.of(List.of(build)).with("PATH", withoutNpm.toString());
 

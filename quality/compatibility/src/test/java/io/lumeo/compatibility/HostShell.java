@@ -51,7 +51,11 @@ public final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param monitoring watches for the agent
-  public HostShell(UserModeLinuxGuest rig, Path directory, TimeSource time, MonitoringListener.Factory monitoring) {
+  public HostShell(
+      UserModeLinuxGuest rig,
+      Path directory,
+      TimeSource time,
+      MonitoringListener.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
     this.directory = directory;
@@ -134,7 +138,8 @@ public final class HostShell {
     var out = new StringWriter();
     var writer = new PrintWriter(out);
     var console =
-        new CliConsole(new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
+        new CliConsole(
+            new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
     var around = surroundings();
     var entries = CliCommandRegistry.entries(around, console, StopSignal.NEVER, monitoring);
     int exitCode = LumeoCommand.commandLine(console, entries, words).execute(words);

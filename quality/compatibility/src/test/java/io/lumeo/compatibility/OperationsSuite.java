@@ -5,34 +5,34 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthInputs;
 import io.lumeo.policies.GrowthPolicy;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.GrowthTarget;
-import io.lumeo.policies.RetentionPlanner;
-import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlanner;
+import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystemException.Unsupported;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.StalePlan;
+import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.PlanOutcome.Result;
-import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -171,7 +171,8 @@ public abstract class OperationsSuite {
     return new TreeSet<>(List.of(tags));
   }
 
-  private void snapshot(String volume, String name, SortedSet<String> tags) throws StorageSystemException {
+  private void snapshot(String volume, String name, SortedSet<String> tags)
+      throws StorageSystemException {
     var outcome = apply(new Change.CreateSnapshot(uuid(volume), name, null, true, true, tags));
     assertThat(outcome.result()).isEqualTo(Result.DONE);
   }
@@ -456,7 +457,8 @@ public abstract class OperationsSuite {
   /// For systems whose plans run in the caller; those of a served pool run in its server.
   ///
   /// @param dying the same system, whose process [dies][Died] between two steps
-  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageSystemException {
+  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying)
+      throws StorageSystemException {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
 

@@ -1,12 +1,11 @@
 package io.lumeo.compatibility;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
@@ -80,37 +79,56 @@ class PackagesIT {
   @Test
   void theArchiveRunsWhereItIsUnpackedWithAJavaOfItsOwn() throws IOException {
     var place = Files.createDirectory(scratch.resolve("a place"));
-    ExternalTool.named("tar").run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place).expectSuccess();
+    ExternalTool.named("tar")
+        .run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place)
+        .expectSuccess();
     Path home;
     try (var unpacked = Files.list(place)) {
       home = unpacked.findFirst().orElseThrow();
     }
     var bare =
-        ExternalTool.of(List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
+        ExternalTool.of(
+            List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
   }
 
-@Test
-void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
-  var home = Files.createDirectory(scratch.resolve("licenses"));
-  ExternalTool.named("tar").run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home).expectSuccess();
-  var query = ".metadata.component, .components[] | .name + \"-\" + .version";
-  var components = ExternalTool.named("jq").run("-r", query, home.resolve("share/doc/sbom.cdx.json")).expectSuccess().stdout().lines().toList();
-  try (var jars = Files.list(home.resolve("lib"))) {
-    assertThat(jars.map(jar -> jar.getFileName().toString().replace(".jar", ""))).isNotEmpty().isSubsetOf(components);
+  @Test
+  void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
+    var home = Files.createDirectory(scratch.resolve("licenses"));
+    ExternalTool.named("tar")
+        .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
+        .expectSuccess();
+    var query = ".metadata.component, .components[] | .name + \"-\" + .version";
+    var components =
+        ExternalTool.named("jq")
+            .run("-r", query, home.resolve("share/doc/sbom.cdx.json"))
+            .expectSuccess()
+            .stdout()
+            .lines()
+            .toList();
+    try (var jars = Files.list(home.resolve("lib"))) {
+      assertThat(jars.map(jar -> jar.getFileName().toString().replace(".jar", "")))
+          .isNotEmpty()
+          .isSubsetOf(components);
+    }
+    assertThat(components)
+        .anyMatch(name -> name.startsWith("react-dom-"))
+        .anyMatch(name -> name.startsWith("openjdk-25"))
+        .noneMatch(name -> name.matches("(junit|vite).*"));
+    assertThat(home.resolve("share/doc/THIRD-PARTY-NOTICES.txt"))
+        .content(ISO_8859_1)
+        .contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms");
   }
-  assertThat(components).anyMatch(name -> name.startsWith("react-dom-")).anyMatch(name -> name.startsWith("openjdk-25")).noneMatch(name -> name.matches("(junit|vite).*"));
-  assertThat(home.resolve("share/doc/THIRD-PARTY-NOTICES.txt")).content(ISO_8859_1).contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms");
-}
 
-@Nightly
-@Test
-void theCiWorkflowPassesActionlint() {
-  var fetch = ExternalTool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
-var actionlint = ExternalTool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
-  actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
-}
+  @Nightly
+  @Test
+  void theCiWorkflowPassesActionlint() {
+    var fetch = ExternalTool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
+    var actionlint =
+        ExternalTool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
+    actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
+  }
 
   /// A cache of classes is refused where it does not fit, and then this fails.
   @Nightly

@@ -7,17 +7,17 @@ import io.lumeo.agent.Agent;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.metrics.Metric;
-import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.service.client.DirectoryPoolSystem;
-import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -46,7 +46,8 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("alerts")
 @Tag("rest")
 class PrometheusReadsOurMetricsIT {
-  private static final Path RULES = RepositoryPaths.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
+  private static final Path RULES =
+      RepositoryPaths.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
   private static final Pattern ALERT =
       Pattern.compile("\"alertname\":\"(\\w+)\"[^}]*?\"severity\":\"(\\w+)\"");
 
@@ -110,7 +111,8 @@ class PrometheusReadsOurMetricsIT {
     page.update(everything(), Instant.now());
     var text = directory.resolve("metrics");
     Files.write(text, page.text(Instant.now()));
-    var result = ExternalTool.named("sh").run("-c", "exec promtool check metrics < \"$1\"", "sh", text);
+    var result =
+        ExternalTool.named("sh").run("-c", "exec promtool check metrics < \"$1\"", "sh", text);
     assertThat(result.stdout() + result.stderr()).isEmpty();
     result.expectSuccess();
   }
@@ -124,7 +126,8 @@ class PrometheusReadsOurMetricsIT {
         var prometheus = start(metrics.port())) {
       var ours = new TreeSet<String>();
       var evaluation =
-          AlertEvaluator.evaluate(AlertState.empty(), fault, AlertSettings.defaults(), Instant.now());
+          AlertEvaluator.evaluate(
+              AlertState.empty(), fault, AlertSettings.defaults(), Instant.now());
       evaluation
           .firing()
           .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().label()));
@@ -148,7 +151,8 @@ class PrometheusReadsOurMetricsIT {
   @Test
   void prometheusReadsTheAgentsOwnPage() throws Exception {
     var pool = Files.createDirectory(directory.resolve("images"));
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 32L << 20, 4L << 20, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 32L << 20, 4L << 20, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L << 20, Set.of(), null, null);
     }
@@ -319,7 +323,8 @@ class PrometheusReadsOurMetricsIT {
         case HISTOGRAM ->
             List.of("1", "+Inf")
                 .forEach(bound ->
-                    all.add(MetricSample.of(family.id() + "_bucket", with(labels, "le", bound), 1)));
+                    all.add(
+                        MetricSample.of(family.id() + "_bucket", with(labels, "le", bound), 1)));
       }
     }
     return all;

@@ -26,7 +26,8 @@ public final class RecordingWebhook implements AutoCloseable {
   /// One of them.
   ///
   /// @param about the values of its labels
-  public record Notification(String rule, String title, String meaning, List<String> next, String about) {
+  public record Notification(
+      String rule, String title, String meaning, List<String> next, String about) {
     static Notification of(JsonNode alert) {
       return new Notification(
           alert.required("rule").stringValue(),

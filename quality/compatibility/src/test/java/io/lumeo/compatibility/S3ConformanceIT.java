@@ -3,9 +3,9 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.cluster.S3Cluster;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

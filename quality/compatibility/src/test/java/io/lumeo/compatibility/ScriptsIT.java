@@ -2,8 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

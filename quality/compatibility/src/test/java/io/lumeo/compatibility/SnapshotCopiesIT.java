@@ -8,17 +8,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.copies.CopyResult;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.PoolOptions;
@@ -119,7 +119,9 @@ class SnapshotCopiesIT {
       var copier =
           new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
       var pool = guest.uuid("backup");
-      copier.copy(new SnapshotCopyRequest(guest.uuid("one"), pool, "base", none(), "b"), ProgressMonitor.none());
+      copier.copy(
+          new SnapshotCopyRequest(guest.uuid("one"), pool, "base", none(), "b"),
+          ProgressMonitor.none());
       assertThatThrownBy(() -> guest.system.delta(guest.uuid("base"), null, 0, 1))
           .hasMessageContaining("vg/backup is inactive");
       assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
@@ -127,7 +129,8 @@ class SnapshotCopiesIT {
 
       var copied =
           copier.copy(
-              new SnapshotCopyRequest(guest.uuid("two"), pool, "next", none(), "b"), ProgressMonitor.none());
+              new SnapshotCopyRequest(guest.uuid("two"), pool, "next", none(), "b"),
+              ProgressMonitor.none());
 
       assertThat(copied.base()).contains("one");
       assertThat(copied.warnings()).isEmpty();
@@ -175,7 +178,8 @@ class SnapshotCopiesIT {
       assertThat(stopped.volume(first.volume()).orElseThrow().tags()).contains(VolumeTags.DIVERGED);
 
       // The source has a hole here.
-      far.write(stopped.volume("far/far-two").orElseThrow(), new VolumeRange(14 * MIB, 65536), (byte) 2);
+      far.write(
+          stopped.volume("far/far-two").orElseThrow(), new VolumeRange(14 * MIB, 65536), (byte) 2);
       var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).isEmpty();
       assertThat(second.warnings()).anyMatch(warning -> warning.contains("started over"));
@@ -185,13 +189,15 @@ class SnapshotCopiesIT {
 
   /// From LVM into a pool of Lumeo's own, and from there to LVM: what the one tells the other
   /// understands.
-  private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageSystemException {
+  private void expectSameInAPoolOfOurOwn(LvmGuest guest)
+      throws IOException, StorageSystemException {
     var directory = Files.createDirectory(dir.resolve("own"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
     var access = DirectoryPoolSystem.files(directory);
     var own =
-        new PoolStorageSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
+        new PoolStorageSystem(
+            "own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
     var pool = own.basicInventory().pools().getFirst().uuid();
     copy(guest.system, guest.uuid("two"), own, pool, "two");
     assertThat(sum(access, "two")).isEqualTo(sum(guest, "vg/two", Long.MAX_VALUE));
@@ -215,7 +221,9 @@ class SnapshotCopiesIT {
       throws StorageSystemException {
     var wanted = new SnapshotCopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
     new SnapshotCopier(
-            source, target, (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()))
+            source,
+            target,
+            (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()))
         .copy(wanted, ProgressMonitor.none());
   }
 
@@ -256,7 +264,8 @@ class SnapshotCopiesIT {
     guest.apply(new Change.CreateSnapshot(guest.uuid("data"), name, null, false, true, none()));
   }
 
-  private static CopyResult copy(LvmGuest guest, String name, ProgressMonitor progress) throws StorageSystemException {
+  private static CopyResult copy(LvmGuest guest, String name, ProgressMonitor progress)
+      throws StorageSystemException {
     return new SnapshotCopier(
             guest.system,
             guest.system,
@@ -275,7 +284,8 @@ class SnapshotCopiesIT {
         .orElseThrow();
   }
 
-  private static void expectSame(LvmGuest guest, String name, CopyResult copied) throws StorageSystemException {
+  private static void expectSame(LvmGuest guest, String name, CopyResult copied)
+      throws StorageSystemException {
     var copy = guest.system.basicInventory().volume(copied.volume()).orElseThrow();
     assertThat(copy.isSnapshot()).isTrue();
     assertThat(copy.readOnly()).isTrue();

@@ -59,7 +59,8 @@ public final class SshHost implements AutoCloseable {
             .formatted(directory));
     write(
         "ssh",
-        "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(ExternalTool.find("ssh"), directory));
+        "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n"
+            .formatted(ExternalTool.find("ssh"), directory));
   }
 
   private void write(String name, String text) throws IOException {
@@ -90,7 +91,9 @@ public final class SshHost implements AutoCloseable {
   @Override
   public void close() {
     SshCommandRunner.forDestination(
-            name(), SshCommandRunner.defaultRuntimeDirectory(name -> Optional.ofNullable(System.getenv(name))))
+            name(),
+            SshCommandRunner.defaultRuntimeDirectory(
+                name -> Optional.ofNullable(System.getenv(name))))
         .withOptions(List.of("-F", directory.resolve("ssh_config").toString()))
         .close();
   }

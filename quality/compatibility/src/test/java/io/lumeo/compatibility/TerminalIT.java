@@ -28,7 +28,9 @@ class TerminalIT {
 
   private Stream<String> words(String... command) {
     return Stream.of(
-            LumeoUpProcess.command().stream(), Stream.of(command), Stream.of("--dir", pool.toString()))
+            LumeoUpProcess.command().stream(),
+            Stream.of(command),
+            Stream.of("--dir", pool.toString()))
         .flatMap(words -> words);
   }
 

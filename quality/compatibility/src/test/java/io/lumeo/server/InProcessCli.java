@@ -36,7 +36,9 @@ public final class InProcessCli {
             real.connections(),
             real.time(),
             real.random());
-    var words = LumeoCommand.expandArguments(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
+    var words =
+        LumeoCommand.expandArguments(
+            Stream.of(arguments).map(Object::toString).toArray(String[]::new));
     var out = new StringWriter();
     var err = new StringWriter();
     var console =

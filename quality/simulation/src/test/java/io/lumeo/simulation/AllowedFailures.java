@@ -52,7 +52,8 @@ final class AllowedFailures {
         };
     if (!excused) {
       throw new AssertionError(
-          "%s failed a request for no reason: %s".formatted(volume, SimulationTrace.outcome(null, failure)));
+          "%s failed a request for no reason: %s"
+              .formatted(volume, SimulationTrace.outcome(null, failure)));
     }
   }
 

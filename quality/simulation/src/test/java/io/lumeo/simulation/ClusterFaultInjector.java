@@ -6,11 +6,11 @@ import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +75,12 @@ final class ClusterFaultInjector {
   private int flips;
   private boolean stopped;
 
-  ClusterFaultInjector(SimulatedCluster cluster, Random random, SimulationTrace trace, AllowedFailures allowedFailures, SimulatedVolumeClients clients) {
+  ClusterFaultInjector(
+      SimulatedCluster cluster,
+      Random random,
+      SimulationTrace trace,
+      AllowedFailures allowedFailures,
+      SimulatedVolumeClients clients) {
     this.cluster = cluster;
     this.random = random;
     this.trace = trace;
@@ -93,7 +98,8 @@ final class ClusterFaultInjector {
   void injectFault() {
     var fault = pick(faults);
     if (random.nextBoolean()) {
-      ambushes.put(fault == Fault.TAKEOVER ? MasterRequest.RenewLeases.class : pick(MOMENTS), fault);
+      ambushes.put(
+          fault == Fault.TAKEOVER ? MasterRequest.RenewLeases.class : pick(MOMENTS), fault);
     } else {
       var leader = random.nextInt(6) == 0 ? cluster.log.leader() : null;
       inflict(fault, leader != null ? leader : pick(cluster.names(pick(roles()))));
@@ -156,24 +162,31 @@ final class ClusterFaultInjector {
   /// The last round of a copy trusts that its extent stays as it is, and that the replica is kept.
   /// So a client opens, writes and closes it; or the deletion arrives that a master might have sent
   /// just before it chose this datanode.
-  private void raceWithResync(PeerIdentity from, String to, DatanodeRequest.Resync sync, RpcHandler service) {
+  private void raceWithResync(
+      PeerIdentity from, String to, DatanodeRequest.Resync sync, RpcHandler service) {
     int dice = random.nextInt(8);
     if (dice == 0) {
       after(Duration.ofNanos(random.nextInt(20_000_000)), () -> clients.writeBriefly(sync.pid()));
     } else if (dice == 1) {
-      redeliver(from, to, new DatanodeRequest.DeleteReplicas(sync.commandIndex() - 1, List.of(sync.pid())), service);
+      redeliver(
+          from,
+          to,
+          new DatanodeRequest.DeleteReplicas(sync.commandIndex() - 1, List.of(sync.pid())),
+          service);
     }
   }
 
   /// Delivers a request once more, long after it has been answered.
-  private void redeliver(PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service) {
+  private void redeliver(
+      PeerIdentity from, String to, ClusterRequest<?> request, RpcHandler service) {
     var loop = cluster.loop(to);
     loop.schedule(
         randomDuration(),
         () -> {
           if (!stopped) {
             var reply = service.handle(from, request);
-            trace.message(new PeerIdentity(from.role(), "an echo of " + from.id()), to, request, reply);
+            trace.message(
+                new PeerIdentity(from.role(), "an echo of " + from.id()), to, request, reply);
             loop.onComplete(reply, _ -> {}, _ -> {});
           }
         });
@@ -382,7 +395,11 @@ final class ClusterFaultInjector {
   }
 
   private static List<PeerIdentity.Role> roles() {
-    return List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY);
+    return List.of(
+        PeerIdentity.Role.MASTER,
+        PeerIdentity.Role.DATANODE,
+        PeerIdentity.Role.DATANODE,
+        PeerIdentity.Role.GATEWAY);
   }
 
   private <T> T pick(List<T> choices) {

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.status.PerformanceTierSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -211,7 +211,8 @@ final class ClusterInvariantChecker {
   private void checkReplica(ExtentMetadata extent, String node) {
     var store = holder(extent.pid(), node);
     if (store == null) {
-      if (!allowedFailures.hasLostDisk(node) && cluster.stores(node).stream().allMatch(ClusterInvariantChecker::works)) {
+      if (!allowedFailures.hasLostDisk(node)
+          && cluster.stores(node).stream().allMatch(ClusterInvariantChecker::works)) {
         throw new AssertionError("%s lacks its current replica of %s".formatted(node, extent));
       }
       return;
@@ -296,7 +297,9 @@ final class ClusterInvariantChecker {
   private @Nullable MemoryExtentStore onlyHolder(long pid, String node) {
     var stores = cluster.stores(node);
     var holders = stores.stream().filter(store -> store.holds(pid)).toList();
-    boolean seesAll = !allowedFailures.hasLostDisk(node) && stores.stream().allMatch(ClusterInvariantChecker::works);
+    boolean seesAll =
+        !allowedFailures.hasLostDisk(node)
+            && stores.stream().allMatch(ClusterInvariantChecker::works);
     return holders.size() == 1 && (seesAll || stores.size() == 1) ? holders.getFirst() : null;
   }
 

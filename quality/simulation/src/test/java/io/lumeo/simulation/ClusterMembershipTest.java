@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -74,8 +74,7 @@ class ClusterMembershipTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void replicasInOneZoneAreReportedAndSpreadWhenTheOtherReturns(Random random)
-      throws IOException {
+  void replicasInOneZoneAreReportedAndSpreadWhenTheOtherReturns(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1).withZones(2), 2, thin(2));
     it.cluster.snapshot(ClusterScenario.VOLUME, "before");
     it.cluster.await(it.startWrite(0, 2));
@@ -231,7 +230,8 @@ class ClusterMembershipTest {
   @SeededTest(seeds = 1)
   void aDecommissionReportsAReservationThatFitsNoPerformanceTier(Random random) throws IOException {
     long tierBytes = 4L * Shape.SMALL.geometry().extentBytes();
-    var it = new ClusterScenario(random, Shape.SMALL.withNodes(1, 2, 1).withTier(tierBytes), 1, thin(1));
+    var it =
+        new ClusterScenario(random, Shape.SMALL.withNodes(1, 2, 1).withTier(tierBytes), 1, thin(1));
     it.cluster.create("unwritten", 4, new ClusterVolumeChange.Options(1, 1, false, null, true));
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(20));
@@ -269,7 +269,8 @@ class ClusterMembershipTest {
     var forEver = Duration.ofSeconds(Long.MAX_VALUE);
 
     assertRefused(
-        () -> cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
+        () ->
+            cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
         Code.INVALID,
         "at most");
   }
@@ -322,7 +323,8 @@ class ClusterMembershipTest {
   @SeededTest(seeds = 1)
   void aTokenLetsOneNodeJoinOnce(Random random) throws IOException {
     var cluster = new SimulatedCluster(random, Shape.SMALL);
-    cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
+    cluster.call(
+        new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
     var leader = cluster.master(cluster.leader());
     var first = new PeerIdentity(PeerIdentity.Role.DATANODE, "first");
 

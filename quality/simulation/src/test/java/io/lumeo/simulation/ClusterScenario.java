@@ -7,15 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.gateway.AttachedVolume;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SimulatedEventLoop;
@@ -105,7 +105,9 @@ final class ClusterScenario {
 
   List<String> followers() {
     var leader = cluster.leader();
-    return cluster.names(PeerIdentity.Role.MASTER).stream().filter(name -> !name.equals(leader)).toList();
+    return cluster.names(PeerIdentity.Role.MASTER).stream()
+        .filter(name -> !name.equals(leader))
+        .toList();
   }
 
   boolean isUp(String datanode) {
@@ -124,9 +126,12 @@ final class ClusterScenario {
   }
 
   /// Asks one master, whether it leads or not.
-  <R extends Record> R callMaster(String master, ClusterRequest<R> request) throws ClusterException {
+  <R extends Record> R callMaster(String master, ClusterRequest<R> request)
+      throws ClusterException {
     var loop = new SimulatedEventLoop(cluster.clock, new Random(0));
-    var network = cluster.network.from("operator", new PeerIdentity(PeerIdentity.Role.ADMIN, "operator"), loop);
+    var network =
+        cluster.network.from(
+            "operator", new PeerIdentity(PeerIdentity.Role.ADMIN, "operator"), loop);
     return cluster.await(network.call(master, request, seconds(10)));
   }
 

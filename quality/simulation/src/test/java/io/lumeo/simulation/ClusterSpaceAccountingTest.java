@@ -2,9 +2,9 @@ package io.lumeo.simulation;
 
 import static io.lumeo.simulation.ClusterScenario.seconds;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -69,8 +69,12 @@ class ClusterSpaceAccountingTest {
     }
 
     @Override
-    public void deliver(String datanode, DatanodeRequest.SetProvisioning command) throws IOException {
-      cluster.await(cluster.datanode(datanode).handle(new PeerIdentity(PeerIdentity.Role.MASTER, "late"), command));
+    public void deliver(String datanode, DatanodeRequest.SetProvisioning command)
+        throws IOException {
+      cluster.await(
+          cluster
+              .datanode(datanode)
+              .handle(new PeerIdentity(PeerIdentity.Role.MASTER, "late"), command));
     }
 
     @Override

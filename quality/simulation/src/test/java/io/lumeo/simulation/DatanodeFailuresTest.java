@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -238,7 +238,8 @@ class DatanodeFailuresTest {
   @SeededTest(seeds = 3, nightly = 100)
   void withTooFewReplicasWritesWaitForRepairIfTheVolumeSaysSo(Random random) throws IOException {
     var it =
-        new ClusterScenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(2, 2, false, null, false));
+        new ClusterScenario(
+            random, Shape.SMALL, 1, new ClusterVolumeChange.Options(2, 2, false, null, false));
     var node = it.holder();
     it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
 
@@ -250,8 +251,7 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void anOutageOfAllReplicasIsReportedAndEndsWhenOneReturns(Random random)
-      throws IOException {
+  void anOutageOfAllReplicasIsReportedAndEndsWhenOneReturns(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     var holders = it.extent(0).current();
     holders.forEach(it.cluster::kill);
@@ -292,7 +292,8 @@ class DatanodeFailuresTest {
 
     it.assertFilled(it.volume, 1);
 
-    it.cluster.runUntil("it is repaired", () -> it.store("datanode-1").damagedBlocks(pid).isEmpty());
+    it.cluster.runUntil(
+        "it is repaired", () -> it.store("datanode-1").damagedBlocks(pid).isEmpty());
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -8,16 +8,16 @@ import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SimulatedEventLoop;
@@ -52,14 +52,16 @@ final class ErasureCodingFixture {
     this(random, datanodes, 1, coding);
   }
 
-  ErasureCodingFixture(Random random, int datanodes, int zones, RedundancyPolicy.ErasureCoding coding) {
+  ErasureCodingFixture(
+      Random random, int datanodes, int zones, RedundancyPolicy.ErasureCoding coding) {
     this.random = random;
     this.coding = coding;
     cluster =
         new SimulatedCluster(
             random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512).withZones(zones));
     loop = new SimulatedEventLoop(cluster.clock, random);
-    var network = cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), loop);
+    var network =
+        cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), loop);
     var masters = cluster.names(PeerIdentity.Role.MASTER);
     var settings = new Gateway.Settings("client", "", "", "", masters, GEOMETRY, cluster.timings);
     var gateway = new Gateway(loop, network, settings);
@@ -215,7 +217,8 @@ final class ErasureCodingFixture {
 
   private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
     var result = new CompletableFuture<T>();
-    loop.execute(() -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+    loop.execute(
+        () -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
     return result;
   }
 }

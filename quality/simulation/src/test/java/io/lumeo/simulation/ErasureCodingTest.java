@@ -36,7 +36,9 @@ import java.util.stream.IntStream;
 class ErasureCodingTest {
   @SeededTest(seeds = 1, nightly = 20)
   void aSealedSegmentIsCodedWhenItIsOldEnoughAndThenCostsHalf(Random random) throws IOException {
-    var it = new ErasureCodingFixture(random, 9, new RedundancyPolicy.ErasureCoding(6, 3, seconds(20), 0));
+    var it =
+        new ErasureCodingFixture(
+            random, 9, new RedundancyPolicy.ErasureCoding(6, 3, seconds(20), 0));
     long id = it.upload(192);
     it.seal();
     it.cluster.run(seconds(19));
@@ -62,8 +64,7 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void anyThreeOfNineAreToleratedAndRebuiltAutomatically(Random random)
-      throws IOException {
+  void anyThreeOfNineAreToleratedAndRebuiltAutomatically(Random random) throws IOException {
     var it = new ErasureCodingFixture(random, 12, 6, 3);
     long id = it.uploadCoded();
     var victims = holders(it, id);
@@ -82,8 +83,7 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 2, nightly = 50)
-  void filesWithTooFewFragmentsAreReportedUntilADatanodeReturns(Random random)
-      throws IOException {
+  void filesWithTooFewFragmentsAreReportedUntilADatanodeReturns(Random random) throws IOException {
     var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
     var nodes = holders(it, id);
@@ -133,8 +133,7 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void tooFewMachinesAreReportedAndTheFileStaysReplicated(Random random)
-      throws IOException {
+  void tooFewMachinesAreReportedAndTheFileStaysReplicated(Random random) throws IOException {
     var it = new ErasureCodingFixture(random, 4, 3, 2);
     long id = it.uploadSealed();
     it.cluster.run(seconds(5));
@@ -175,7 +174,8 @@ class ErasureCodingTest {
     var repair = new FileRequest.RepairFragment(it.pid(id, 4));
     store(it, id, 4).flip(it.pid(id, 4), 1);
 
-    assertThat(it.cluster.call(repair)).isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
+    assertThat(it.cluster.call(repair))
+        .isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
     assertThat(it.cluster.call(repair).computedBytes()).isZero();
 
     store(it, id, 4).flip(it.pid(id, 4), 1);
@@ -222,7 +222,9 @@ class ErasureCodingTest {
         .map(Problem::message)
         .anyMatch(line -> line.contains("replicas differ"));
     var flaws = it.verify(id);
-    assertThat(flaws).extracting(FileDefect::node, FileDefect::silent).containsOnly(tuple(node, true));
+    assertThat(flaws)
+        .extracting(FileDefect::node, FileDefect::silent)
+        .containsOnly(tuple(node, true));
     it.repair(flaws);
     it.seal();
     it.awaitStable();
@@ -232,7 +234,9 @@ class ErasureCodingTest {
 
   @SeededTest(seeds = 1, nightly = 5)
   void theStatusReportsTooFewZonesForARule(Random random) throws IOException {
-    var it = new ErasureCodingFixture(random, 5, 2, new RedundancyPolicy.ErasureCoding(2, 2, Duration.ZERO, 0));
+    var it =
+        new ErasureCodingFixture(
+            random, 5, 2, new RedundancyPolicy.ErasureCoding(2, 2, Duration.ZERO, 0));
     it.change(rule(2, 2));
     assertThat(it.status().problems()).isEmpty();
 
@@ -279,7 +283,9 @@ class ErasureCodingTest {
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(3));
     assertThat(it.status().healing().waiting())
-        .anyMatch(wait -> wait.extents() == 8 && wait.reason().contains("bring another machine back, or add one"));
+        .anyMatch(wait ->
+            wait.extents() == 8
+                && wait.reason().contains("bring another machine back, or add one"));
 
     it.cluster.start("datanode-6");
     it.awaitStable();
@@ -313,7 +319,8 @@ class ErasureCodingTest {
   }
 
   private static FileChange rule(int data, int parity) {
-    var redundancy = new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(data, parity, Duration.ZERO, 0));
+    var redundancy =
+        new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(data, parity, Duration.ZERO, 0));
     return new FileChange.SetRule(
         new DirectoryRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
   }

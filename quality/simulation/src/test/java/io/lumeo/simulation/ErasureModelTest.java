@@ -88,7 +88,8 @@ class ErasureModelTest {
       switch (random.nextInt(12)) {
         case 0 -> kill(node);
         case 1 -> revive(node);
-        case 2 -> restart(random.nextBoolean() ? node : any(cluster.names(PeerIdentity.Role.MASTER)));
+        case 2 ->
+            restart(random.nextBoolean() ? node : any(cluster.names(PeerIdentity.Role.MASTER)));
         case 3 -> pause(node);
         case 4 -> cluster.partition(List.of(node), List.of(any(datanodes), any(cluster.names())));
         case 5 -> cluster.network.heal();
@@ -177,7 +178,8 @@ class ErasureModelTest {
 
     private void purge(long id) {
       if (purged.size() < FILES - 1 && purged.add(id)) {
-        var _ = cluster.send(new FileRequest.ApplyChange(random.nextLong(), new FileChange.Purge(id)));
+        var _ =
+            cluster.send(new FileRequest.ApplyChange(random.nextLong(), new FileChange.Purge(id)));
       }
     }
 

@@ -11,18 +11,18 @@ import io.lumeo.cluster.metadata.MetadataCommandResult;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,12 +41,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// One history of files, from a seed: uploads, copies, deletions, expiry, compaction and coding
-/// under the faults of the [ClusterFaultInjector]. Those of even seeds begin with an [SimulatedUpgrade].
+/// under the faults of the [ClusterFaultInjector]. Those of even seeds begin with an
+/// [SimulatedUpgrade].
 ///
 /// Garbage collection never takes what is referred to: after every step and every collection the
-/// [ClusterInvariantChecker] finds each replica and fragment of each version on its disk, a read gives the
-/// uploaded bytes unless its version has gone, and when the faults end all files and parts can be
-/// read. And it takes all else: in the end no byte is left.
+/// [ClusterInvariantChecker] finds each replica and fragment of each version on its disk, a read
+/// gives the uploaded bytes unless its version has gone, and when the faults end all files and
+/// parts can be read. And it takes all else: in the end no byte is left.
 final class FileSimulation {
   private static final int STEPS = 120;
   private static final ExtentGeometry TINY = new ExtentGeometry(16, 16);
@@ -106,7 +107,9 @@ final class FileSimulation {
     clients = new SimulatedFileClients(cluster, rule.redundancy());
     allowedFailures = new AllowedFailures(cluster);
     inspector = new ClusterInvariantChecker(cluster, allowedFailures);
-    var ofVolumes = new SimulatedVolumeClients(cluster, random, trace, new VolumeModelRegistry(), allowedFailures, inspector);
+    var ofVolumes =
+        new SimulatedVolumeClients(
+            cluster, random, trace, new VolumeModelRegistry(), allowedFailures, inspector);
     faultInjector = new ClusterFaultInjector(cluster, random, trace, allowedFailures, ofVolumes);
     upgrade = new SimulatedUpgrade(cluster, random, trace, faultInjector);
     if (seed % 2 == 0) {

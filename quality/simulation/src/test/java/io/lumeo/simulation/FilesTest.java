@@ -4,25 +4,25 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.files.PendingUpload;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.PendingUpload;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileTotals;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -75,14 +75,18 @@ class FilesTest {
     // Guards against idle runs.
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::stored).sum())
         .isGreaterThan(10 * count);
-    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::read).sum()).isGreaterThan(5 * count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::read).sum())
+        .isGreaterThan(5 * count);
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::moved).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::dropped).sum()).isGreaterThan(count);
-    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::expired).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::dropped).sum())
+        .isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileSimulation.Outcome::expired).sum())
+        .isGreaterThan(count);
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::coded).sum()).isGreaterThan(count);
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::droppedCoded).sum()).isPositive();
     assertThat(endings.stream().mapToInt(FileSimulation.Outcome::storedMixed).sum()).isPositive();
-    assertThat(endings.stream().filter(FileSimulation.Outcome::destroyed)).hasSizeLessThan(count / 4);
+    assertThat(endings.stream().filter(FileSimulation.Outcome::destroyed))
+        .hasSizeLessThan(count / 4);
   }
 
   @Test
@@ -201,7 +205,8 @@ class FilesTest {
   void dataIsVerifiedAgainstTheUploadChecksum() throws ClusterException {
     var bytes = put(ONE, "f", 10);
     var file = head("f");
-    var replicas = segmentOf(file.id()).slot().current().stream().map(ReplicaLocation::node).toList();
+    var replicas =
+        segmentOf(file.id()).slot().current().stream().map(ReplicaLocation::node).toList();
     var lying = new HashSet<>(replicas.subList(0, 2));
     cluster.intercept((from, to, request, service) ->
         request instanceof DatanodeRequest.Read && lying.contains(to)
@@ -222,7 +227,8 @@ class FilesTest {
   @Test
   void aFileWhoseReplicasAreAllGoneSaysWhereTheyWere() throws ClusterException {
     put(ONE, "f", 10);
-    var replicas = segmentOf(head("f").id()).slot().current().stream().map(ReplicaLocation::node).toList();
+    var replicas =
+        segmentOf(head("f").id()).slot().current().stream().map(ReplicaLocation::node).toList();
     replicas.forEach(cluster::kill);
 
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, head("f"))))

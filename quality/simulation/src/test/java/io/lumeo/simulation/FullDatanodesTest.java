@@ -11,8 +11,8 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -78,7 +78,8 @@ class FullDatanodesTest {
   @SeededTest(seeds = 3, nightly = 100)
   void nothingMovesIfTooFewDatanodesHaveSpace(Random random) throws IOException {
     var it =
-        new ClusterScenario(random, Shape.SMALL, 1, new ClusterVolumeChange.Options(3, 2, false, null, false));
+        new ClusterScenario(
+            random, Shape.SMALL, 1, new ClusterVolumeChange.Options(3, 2, false, null, false));
     var full = snapshotAndFill(it);
 
     assertRefused(() -> it.cluster.await(it.startWrite(0, 2)), Code.NO_SPACE, "full");
@@ -95,7 +96,8 @@ class FullDatanodesTest {
       if (request instanceof DatanodeRequest.PrepareReplicas(var extents) && full.contains(to)) {
         var refusal =
             new DatanodeRequest.PrepareResult(extents.getFirst().pid(), Code.NO_SPACE, null);
-        return CompletableFuture.completedFuture(new DatanodeRequest.PrepareReply(List.of(refusal)));
+        return CompletableFuture.completedFuture(
+            new DatanodeRequest.PrepareReply(List.of(refusal)));
       }
       return service.handle(from, request);
     });

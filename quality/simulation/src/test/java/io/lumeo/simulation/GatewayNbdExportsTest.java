@@ -41,7 +41,8 @@ class GatewayNbdExportsTest {
   private static final int EXTENT = 8 * BLOCK;
 
   private final SimulatedCluster cluster =
-      new SimulatedCluster(new Random(1), new Shape(new ExtentGeometry(BLOCK, 8), 1, 3, 2, 1, 1 << 22));
+      new SimulatedCluster(
+          new Random(1), new Shape(new ExtentGeometry(BLOCK, 8), 1, 3, 2, 1, 1 << 22));
   private final List<NbdServer> servers = new ArrayList<>();
   private final List<SocketAddress> addresses = new ArrayList<>();
 

@@ -9,14 +9,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
@@ -118,17 +118,16 @@ class GatewayTest {
       transferred.incrementAndGet();
       var sent = new CompletableFuture<Ack>();
       var before = links.put(to, sent);
-      Runnable send =
-          () -> cluster.loop(to).schedule(seconds(0.05), () -> sent.complete(Ack.OK));
-      var _ =
-          (before == null ? CompletableFuture.completedFuture(Ack.OK) : before).thenRun(send);
+      Runnable send = () -> cluster.loop(to).schedule(seconds(0.05), () -> sent.complete(Ack.OK));
+      var _ = (before == null ? CompletableFuture.completedFuture(Ack.OK) : before).thenRun(send);
       return sent.thenCompose(_ -> service.handle(from, request));
     });
     return transferred;
   }
 
   @SeededTest(seeds = 3)
-  void aDeadReplicaIsEvictedImmediatelyAndASilentOneAfterTwoSeconds(Random random) throws Exception {
+  void aDeadReplicaIsEvictedImmediatelyAndASilentOneAfterTwoSeconds(Random random)
+      throws Exception {
     var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
 
     story.cluster.kill("datanode-1");
@@ -202,16 +201,13 @@ class GatewayTest {
         return service.handle(from, request);
       }
       var late = new CompletableFuture<Ack>();
-      cluster
-          .loop(to)
-          .schedule(seconds(secondsAt.applyAsDouble(to)), () -> late.complete(Ack.OK));
+      cluster.loop(to).schedule(seconds(secondsAt.applyAsDouble(to)), () -> late.complete(Ack.OK));
       return late.thenCompose(_ -> service.handle(from, request));
     });
   }
 
   @SeededTest(seeds = 3)
-  void aRestartedDatanodeGetsAReplayAndIsNotEvicted(Random random)
-      throws Exception {
+  void aRestartedDatanodeGetsAReplayAndIsNotEvicted(Random random) throws Exception {
     var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     story.cluster.write(story.volume, 0, story.extentBytes, 2);
 
@@ -281,8 +277,14 @@ class GatewayTest {
             .thenApply(reply ->
                 reply
                         instanceof
-                        MasterRequest.RenewLeasesReply(var leases, var masters, var down, var _, var async)
-                    ? new MasterRequest.RenewLeasesReply(leases, masters, down, List.of("datanode-2"), async)
+                        MasterRequest.RenewLeasesReply(
+                            var leases,
+                            var masters,
+                            var down,
+                            var _,
+                            var async)
+                    ? new MasterRequest.RenewLeasesReply(
+                        leases, masters, down, List.of("datanode-2"), async)
                     : reply));
     story.cluster.run(seconds(1));
 
@@ -316,7 +318,8 @@ class GatewayTest {
   void aNewNameAndTheUuidMeanTheVolumeThatIsAttached(Random random) throws Exception {
     var story = new ClusterScenario(random);
 
-    story.cluster.submit(new ClusterVolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
+    story.cluster.submit(
+        new ClusterVolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
 
     assertThat(story.cluster.attach("gateway-1", "new")).isSameAs(story.volume);
     assertThat(story.cluster.attach("gateway-1", VOLUME)).isSameAs(story.volume);
@@ -324,8 +327,7 @@ class GatewayTest {
   }
 
   @SeededTest(seeds = 3)
-  void anExpiredLeaseResumesWithUnflushedWritesIfUncontested(Random random)
-      throws Exception {
+  void anExpiredLeaseResumesWithUnflushedWritesIfUncontested(Random random) throws Exception {
     var story = new ClusterScenario(random, THREE_DATANODES, 1, thin(3));
     var cluster = story.cluster;
     cluster.write(story.volume, 0, story.extentBytes, 2);

@@ -2,11 +2,11 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.testing.SimulatedEventLoop;
@@ -55,7 +55,8 @@ final class LinearizableReadSimulation {
   /// The promise that the history of a seed finds broken, if any.
   static Optional<String> verdict(long seed) {
     try {
-      var _ = new LinearizableReadSimulation(new Random(new SplittableRandom(seed).nextLong())).run();
+      var _ =
+          new LinearizableReadSimulation(new Random(new SplittableRandom(seed).nextLong())).run();
       return Optional.empty();
     } catch (AssertionError | RuntimeException e) {
       return Optional.of(VolumeSimulation.reason(e));
@@ -144,8 +145,10 @@ final class LinearizableReadSimulation {
   }
 
   /// A refusal is always allowed.
-  private <R extends Record> void send(String master, ClusterRequest<R> request, Consumer<R> check) {
-    var network = cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), client);
+  private <R extends Record> void send(
+      String master, ClusterRequest<R> request, Consumer<R> check) {
+    var network =
+        cluster.network.from("client", new PeerIdentity(PeerIdentity.Role.ADMIN, "client"), client);
     client.onComplete(network.call(master, request, Duration.ofSeconds(5)), check, _ -> {});
   }
 }

@@ -95,7 +95,8 @@ class LinearizableReadsTest {
     var cluster = masters(random, 3);
     var follower = followers(cluster).getFirst();
 
-    var answer = cluster.master(follower).handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
+    var answer =
+        cluster.master(follower).handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
 
     assertThatThrownBy(() -> cluster.await(answer))
         .hasMessage("master %s is not the leader; try %s", follower, cluster.leader());
@@ -111,10 +112,14 @@ class LinearizableReadsTest {
 
   private static List<String> followers(SimulatedCluster cluster) {
     var leader = cluster.leader();
-    return cluster.names(PeerIdentity.Role.MASTER).stream().filter(it -> !it.equals(leader)).toList();
+    return cluster.names(PeerIdentity.Role.MASTER).stream()
+        .filter(it -> !it.equals(leader))
+        .toList();
   }
 
   private static CompletableFuture<? extends Record> atLeader(SimulatedCluster cluster) {
-    return cluster.master(cluster.leader()).handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
+    return cluster
+        .master(cluster.leader())
+        .handle(new PeerIdentity(PeerIdentity.Role.ADMIN, "admin"), READ);
   }
 }

@@ -41,7 +41,8 @@ class LostExtentsTest {
     it.cluster.kill(node);
     it.cluster.setDisks(node, List.of(disk));
     it.cluster.start(node);
-    it.cluster.runUntil("it is recovered", () -> it.extent(0).phase() == ExtentMetadata.Phase.CLOSED);
+    it.cluster.runUntil(
+        "it is recovered", () -> it.extent(0).phase() == ExtentMetadata.Phase.CLOSED);
     assertThat(it.cluster.read(volume, 0, 1)).containsExactly(1);
     it.cluster.write(volume, 0, 1, 4);
   }
@@ -126,13 +127,15 @@ class LostExtentsTest {
     return it;
   }
 
-  private static AdminRequest.Salvage salvage(ClusterScenario it, boolean discard) throws IOException {
+  private static AdminRequest.Salvage salvage(ClusterScenario it, boolean discard)
+      throws IOException {
     var lost = it.cluster.call(new AdminRequest.ListUnreadableExtents(VOLUME)).extents();
     assertThat(lost).singleElement().matches(extent -> extent.slot().index() == 0);
     return new AdminRequest.Salvage(VOLUME, List.of(lost.getFirst().slot().pid()), discard);
   }
 
-  private static void assertFailsAlone(ClusterScenario it, AttachedVolume volume) throws IOException {
+  private static void assertFailsAlone(ClusterScenario it, AttachedVolume volume)
+      throws IOException {
     long start = it.cluster.clock.nanos();
     assertRefused(() -> it.cluster.read(volume, 0, 1), Code.DAMAGED, "all of them are lost");
     assertRefused(() -> it.cluster.write(volume, 0, 1, 3), Code.DAMAGED, "explain-salvage");

@@ -11,8 +11,8 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.testing.SeededTest;
@@ -25,8 +25,7 @@ import java.util.TreeMap;
 /// Tests master crashes and partitions, in simulated time.
 class MasterFailuresTest {
   @SeededTest(seeds = 5, nightly = 100)
-  void aWriteResumesWithinTwoSecondsOfALeaderCrash(Random random)
-      throws IOException {
+  void aWriteResumesWithinTwoSecondsOfALeaderCrash(Random random) throws IOException {
     var it = new ClusterScenario(random);
     it.cluster.snapshot(ClusterScenario.VOLUME, "before");
 
@@ -70,8 +69,7 @@ class MasterFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void withoutAQuorumMetadataIsStaleAndReadOnlyButIoContinues(Random random)
-      throws IOException {
+  void withoutAQuorumMetadataIsStaleAndReadOnlyButIoContinues(Random random) throws IOException {
     var it = new ClusterScenario(random);
     var left = it.cluster.leader();
     var dead = it.followers();
@@ -80,12 +78,15 @@ class MasterFailuresTest {
 
     var listed = it.callMaster(left, new AdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
-    assertThat(listed.volumes()).extracting(VolumeInfo::name).containsExactly(ClusterScenario.VOLUME);
+    assertThat(listed.volumes())
+        .extracting(VolumeInfo::name)
+        .containsExactly(ClusterScenario.VOLUME);
     assertRefused(
         () -> it.callMaster(left, new AdminRequest.ListVolumes(null, 10, false)),
         Code.NOT_LEADER,
         "master");
-    assertThat(it.callMaster(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
+    assertThat(
+            it.callMaster(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
         .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));
@@ -146,7 +147,8 @@ class MasterFailuresTest {
 
     it.cluster.network.heal();
     it.cluster.run(seconds(3));
-    assertThat(it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes()).hasSize(3);
+    assertThat(it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes())
+        .hasSize(3);
   }
 
   @SeededTest(seeds = 3, nightly = 100)

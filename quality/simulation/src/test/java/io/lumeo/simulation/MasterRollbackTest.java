@@ -5,15 +5,15 @@ import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
@@ -52,7 +52,8 @@ class MasterRollbackTest {
     var deletions = it.watch(DatanodeRequest.DeleteReplicas.class);
     witnesses.forEach(cluster::start);
     cluster.run(seconds(30));
-    assertRefused(() -> cluster.attach("gateway-2", ClusterScenario.VOLUME), Code.FAILED, "rolled back");
+    assertRefused(
+        () -> cluster.attach("gateway-2", ClusterScenario.VOLUME), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.call(new FileRequest.Head("file")), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.backUp("old", false), Code.FAILED, "rolled back");
     assertThat(deletions).isEmpty();

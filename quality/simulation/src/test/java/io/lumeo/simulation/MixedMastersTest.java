@@ -20,7 +20,8 @@ class MixedMastersTest {
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
     var it = new ClusterScenario(new Random(1));
     var rule =
-        new DirectoryRule("", Duration.ofHours(1), Duration.ofHours(1), new RedundancyPolicy(3, null));
+        new DirectoryRule(
+            "", Duration.ofHours(1), Duration.ofHours(1), new RedundancyPolicy(3, null));
     var newer = new FileRequest.ApplyChange(1, new FileChange.SetRule(rule));
     it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
 

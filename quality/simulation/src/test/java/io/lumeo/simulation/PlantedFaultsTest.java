@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 class PlantedFaultsTest {
   private static final int SEEDS = 10_000;
   private static final boolean REWRITE = Boolean.getBoolean("rewrite");
-  private static final Path PAGE = RepositoryPaths.root().resolve("docs/design/cluster-simulation.md");
+  private static final Path PAGE =
+      RepositoryPaths.root().resolve("docs/design/cluster-simulation.md");
   private static final String HEAD = "| rule | planted fault | seed |\n|---|---|---|\n";
   private static final Pattern TABLE = Pattern.compile(Pattern.quote(HEAD) + "(\\|.*\n)*");
 
@@ -81,7 +82,8 @@ class PlantedFaultsTest {
   }
 
   /// Only a seed that passes without the fault has found it.
-  private static boolean finds(MutantClassLoader mutant, long seed) throws ReflectiveOperationException {
+  private static boolean finds(MutantClassLoader mutant, long seed)
+      throws ReflectiveOperationException {
     return mutant.verdict(seed).isPresent() && mutant.verdictOfTheOriginal(seed).isEmpty();
   }
 

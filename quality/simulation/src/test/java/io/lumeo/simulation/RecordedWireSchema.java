@@ -32,7 +32,8 @@ final class RecordedWireSchema {
   RecordedWireSchema(ProtocolVersion version) {
     try {
       var lines =
-          new ArrayList<>(Files.readAllLines(RepositoryPaths.root().resolve(FILE.formatted(version))));
+          new ArrayList<>(
+              Files.readAllLines(RepositoryPaths.root().resolve(FILE.formatted(version))));
       lines.removeIf(NextProtocolVersion::introduces);
       for (var line : lines) {
         var tokens = line.split(" ", -1);

@@ -7,9 +7,9 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.testing.SeededTest;
@@ -64,7 +64,8 @@ class RestoreTest {
     it.cluster.run(ClusterScenario.seconds(30));
 
     var report = it.cluster.call(REPORT);
-    assertThat(report.volumes()).containsExactly(new RestoreReport.ChangedVolume(ClusterScenario.VOLUME, 0, 1));
+    assertThat(report.volumes())
+        .containsExactly(new RestoreReport.ChangedVolume(ClusterScenario.VOLUME, 0, 1));
     assertThat(report.staleDatanodes()).containsExactly(late);
     assertThat(it.status().problems())
         .map(Problem::message)
@@ -78,8 +79,7 @@ class RestoreTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aStaleDatanodeJoinsAfterADiscardAndANewOneImmediately(Random random)
-      throws IOException {
+  void aStaleDatanodeJoinsAfterADiscardAndANewOneImmediately(Random random) throws IOException {
     var it = new ClusterScenario(random);
     var backup = it.cluster.backUp("b", false);
     var late = it.holder();
@@ -139,7 +139,8 @@ class RestoreTest {
 
     assertThat(it.extent(0).pid()).isNotEqualTo(frozen.pid());
     assertThat(store.durableByte(frozen.pid(), 0)).hasValue(1);
-    ClusterScenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
+    ClusterScenario.assertRefused(
+        () -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
     ClusterScenario.assertRefused(
         () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "given");
@@ -170,7 +171,9 @@ class RestoreTest {
 
   @SeededTest(seeds = 1, nightly = 20)
   void aFileWhoseBytesAreGoneIsNamed(Random random) throws IOException {
-    var it = new ErasureCodingFixture(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
+    var it =
+        new ErasureCodingFixture(
+            random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long id = it.uploadSealed();
     var backup = it.cluster.backUp("b", false);
     it.change(new FileChange.Purge(id));
@@ -183,12 +186,15 @@ class RestoreTest {
         .singleElement()
         .asString()
         .startsWith("file-");
-    ClusterScenario.assertRefused(() -> it.read(id), Code.FAILED, "deleted or moved after the backup");
+    ClusterScenario.assertRefused(
+        () -> it.read(id), Code.FAILED, "deleted or moved after the backup");
   }
 
   @SeededTest(seeds = 2, nightly = 20)
   void aSegmentWithNewerFilesIsReportedAndNotWrittenAgain(Random random) throws IOException {
-    var it = new ErasureCodingFixture(random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
+    var it =
+        new ErasureCodingFixture(
+            random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long kept = it.upload(8);
     long segment = it.segment(kept).id();
     if (random.nextBoolean()) {
@@ -201,7 +207,8 @@ class RestoreTest {
 
     it.cluster.restore(backup);
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
-    it.cluster.runUntil("it is sealed", () -> it.cluster.state().files().unsealedSegments().isEmpty());
+    it.cluster.runUntil(
+        "it is sealed", () -> it.cluster.state().files().unsealedSegments().isEmpty());
 
     assertThat(it.cluster.call(REPORT).volumes())
         .containsExactly(new RestoreReport.ChangedVolume(FileSegment.volume(segment), 1, 0));
@@ -241,7 +248,8 @@ class RestoreTest {
     it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
   }
 
-  private static void finishWithout(ClusterScenario it, String... datanodes) throws ClusterException {
+  private static void finishWithout(ClusterScenario it, String... datanodes)
+      throws ClusterException {
     it.cluster.call(new AdminRequest.Restore(List.of(datanodes)));
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
   }

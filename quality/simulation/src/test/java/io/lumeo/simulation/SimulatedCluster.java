@@ -12,25 +12,25 @@ import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.master.MetadataBackup;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedReplicatedLog;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
+import io.lumeo.testing.SimulatedReplicatedLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,7 +88,13 @@ final class SimulatedCluster {
     static final Shape SMALL = new Shape(new ExtentGeometry(16, 8), 3, 4, 2, 1, 64 * 128);
 
     /// In one zone, without tiers.
-    Shape(ExtentGeometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
+    Shape(
+        ExtentGeometry geometry,
+        int masters,
+        int datanodes,
+        int gateways,
+        int disks,
+        long diskBytes) {
       this(geometry, masters, datanodes, gateways, disks, diskBytes, 0, 1);
     }
 
@@ -166,7 +172,9 @@ final class SimulatedCluster {
     var loop = new SimulatedEventLoop(clock, random);
     this.admin =
         new MasterClient(
-            loop, network.from(ADMIN, new PeerIdentity(PeerIdentity.Role.ADMIN, ADMIN), loop), masters);
+            loop,
+            network.from(ADMIN, new PeerIdentity(PeerIdentity.Role.ADMIN, ADMIN), loop),
+            masters);
     masters.forEach(this::start);
     numbered("datanode", shape.datanodes()).forEach(this::start);
     numbered("gateway", shape.gateways()).forEach(this::start);
@@ -415,7 +423,8 @@ final class SimulatedCluster {
   }
 
   /// Creates a volume whose uuid is its name.
-  void create(String name, int extents, ClusterVolumeChange.Options options) throws ClusterException {
+  void create(String name, int extents, ClusterVolumeChange.Options options)
+      throws ClusterException {
     long sizeBytes = extents * shape.geometry().extentBytes();
     submit(new ClusterVolumeChange.Create(name, name, sizeBytes, options, new TreeSet<>()));
   }
@@ -486,7 +495,8 @@ final class SimulatedCluster {
     return master;
   }
 
-  private Datanode startDatanode(String name, String address, SimulatedEventLoop loop, RpcTransport peers) {
+  private Datanode startDatanode(
+      String name, String address, SimulatedEventLoop loop, RpcTransport peers) {
     var own =
         disks.computeIfAbsent(
             name,

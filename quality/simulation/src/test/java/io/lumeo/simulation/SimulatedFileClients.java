@@ -9,10 +9,10 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// The [AsyncFileClient] of each gateway of a simulated cluster; a gateway that has restarted gets a new
-/// one. Each compacts, as in a real gateway.
+/// The [AsyncFileClient] of each gateway of a simulated cluster; a gateway that has restarted gets
+/// a new one. Each compacts, as in a real gateway.
 final class SimulatedFileClients {
   private record Run(SimulatedEventLoop loop, AsyncFileClient client) {}
 
@@ -43,12 +43,13 @@ final class SimulatedFileClients {
   }
 
   /// Begins work on the loop of a gateway. It never ends if the gateway dies.
-  <T> CompletableFuture<T> on(String gateway, Function<AsyncFileClient, CompletableFuture<T>> work) {
+  <T> CompletableFuture<T> on(
+      String gateway, Function<AsyncFileClient, CompletableFuture<T>> work) {
     var run = run(gateway);
     var result = new CompletableFuture<T>();
     var loop = run.loop();
-    loop.execute(
-        () -> loop.onComplete(work.apply(run.client()), result::complete, result::completeExceptionally));
+    loop.execute(() ->
+        loop.onComplete(work.apply(run.client()), result::complete, result::completeExceptionally));
     return result;
   }
 
@@ -100,7 +101,8 @@ final class SimulatedFileClients {
       var settings =
           new Gateway.Settings(
               name, name, "", "", List.of(), cluster.shape.geometry(), cluster.timings);
-      var network = cluster.network.from(name, new PeerIdentity(PeerIdentity.Role.GATEWAY, name), loop);
+      var network =
+          cluster.network.from(name, new PeerIdentity(PeerIdentity.Role.GATEWAY, name), loop);
       run = new Run(loop, new AsyncFileClient(loop, network, cluster.gateway(name), settings));
       run.client().scheduleCompaction();
       runs.put(name, run);

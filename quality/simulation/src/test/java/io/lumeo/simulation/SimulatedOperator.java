@@ -3,10 +3,10 @@ package io.lumeo.simulation;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,11 @@ final class SimulatedOperator {
   private int pending;
   private int mastersRemoved;
 
-  SimulatedOperator(SimulatedCluster cluster, Random random, SimulationTrace trace, SimulatedVolumeClients clients) {
+  SimulatedOperator(
+      SimulatedCluster cluster,
+      Random random,
+      SimulationTrace trace,
+      SimulatedVolumeClients clients) {
     this.cluster = cluster;
     this.random = random;
     this.trace = trace;
@@ -113,7 +117,8 @@ final class SimulatedOperator {
     var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
     for (var volume : volumes) {
       var uuid = "snap" + ++names;
-      snapshots.add(new ClusterVolumeChange.SnapshotSpec(volume.uuid(), uuid, uuid, new TreeSet<>()));
+      snapshots.add(
+          new ClusterVolumeChange.SnapshotSpec(volume.uuid(), uuid, uuid, new TreeSet<>()));
     }
     submit(new ClusterVolumeChange.Snapshot(snapshots));
   }
@@ -168,7 +173,8 @@ final class SimulatedOperator {
               pending--;
               trace.add(() ->
                   "operator: %s = %s"
-                      .formatted(SimulationTrace.brief(request), SimulationTrace.outcome(value, failure)));
+                      .formatted(
+                          SimulationTrace.brief(request), SimulationTrace.outcome(value, failure)));
             });
   }
 

@@ -23,11 +23,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Takes a simulated cluster from the current protocol version to the [NextProtocolVersion], node by node,
-/// in the midst of a history. Unlike `lumeo cluster upgrade`, it waits for nothing to heal.
+/// Takes a simulated cluster from the current protocol version to the [NextProtocolVersion], node
+/// by node, in the midst of a history. Unlike `lumeo cluster upgrade`, it waits for nothing to
+/// heal.
 ///
-/// An old node runs today's code behind the [RecordedWireSchema] of its version: it neither sends nor takes
-/// a later request or field, and a master must never be given a later command.
+/// An old node runs today's code behind the [RecordedWireSchema] of its version: it neither sends
+/// nor takes a later request or field, and a master must never be given a later command.
 final class SimulatedUpgrade {
   private static final RecordedWireSchema RECORDING = new RecordedWireSchema(CURRENT);
 
@@ -52,7 +53,11 @@ final class SimulatedUpgrade {
   private int mixedRequests;
 
   /// No node is old until [#begin].
-  SimulatedUpgrade(SimulatedCluster cluster, Random random, SimulationTrace trace, ClusterFaultInjector faultInjector) {
+  SimulatedUpgrade(
+      SimulatedCluster cluster,
+      Random random,
+      SimulationTrace trace,
+      ClusterFaultInjector faultInjector) {
     this.cluster = cluster;
     this.random = random;
     this.trace = trace;

@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/// The histories of volumes with an [SimulatedUpgrade] among their events. All promises hold, also if the
-/// upgrade is never finished. Those of files have their upgrades in [FilesTest].
+/// The histories of volumes with an [SimulatedUpgrade] among their events. All promises hold, also
+/// if the upgrade is never finished. Those of files have their upgrades in [FilesTest].
 ///
 /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
 class SimulatedUpgradeModelTest {

@@ -147,7 +147,9 @@ final class SimulatedVolumeClients {
           clients.add(client);
           var _ = read(client, 0, (int) volume.sizeBytes());
         },
-        failure -> trace.add(() -> "attach %s: %s".formatted(uuid, SimulationTrace.outcome(null, failure))));
+        failure ->
+            trace.add(
+                () -> "attach %s: %s".formatted(uuid, SimulationTrace.outcome(null, failure))));
   }
 
   /// Whether no request waits at a gateway that lives.
@@ -286,13 +288,15 @@ final class SimulatedVolumeClients {
     client.loop.onComplete(
         result,
         value -> {
-          trace.add(() -> "%s: %s = %s".formatted(client, what.get(), SimulationTrace.outcome(value, null)));
+          trace.add(() ->
+              "%s: %s = %s".formatted(client, what.get(), SimulationTrace.outcome(value, null)));
           client.pending--;
           answered++;
           success.accept(value);
         },
         why -> {
-          trace.add(() -> "%s: %s = %s".formatted(client, what.get(), SimulationTrace.outcome(null, why)));
+          trace.add(() ->
+              "%s: %s = %s".formatted(client, what.get(), SimulationTrace.outcome(null, why)));
           client.pending--;
           failure.run();
           allowedFailures.check(client.uuid(), why);

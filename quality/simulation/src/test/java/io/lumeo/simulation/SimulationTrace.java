@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.SimulatedClock;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -41,7 +41,8 @@ final class SimulationTrace {
   }
 
   /// Notes a request that has arrived, and its reply when there is one. Heartbeats are left out.
-  void message(PeerIdentity from, String to, ClusterRequest<?> request, CompletableFuture<?> reply) {
+  void message(
+      PeerIdentity from, String to, ClusterRequest<?> request, CompletableFuture<?> reply) {
     var kind = on ? request.getClass().getSimpleName() : "";
     if (on && !NOISE.matcher(kind).matches()) {
       var asked = "%s > %s %s".formatted(from.id(), to, brief(request));

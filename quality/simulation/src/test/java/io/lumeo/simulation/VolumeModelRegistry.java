@@ -25,7 +25,8 @@ final class VolumeModelRegistry {
   }
 
   void follow(MetadataCommand command, MetadataCommandResult outcome, ClusterState after) {
-    if (command instanceof MetadataCommand.Batch batch && outcome instanceof MetadataCommandResult.Batch each) {
+    if (command instanceof MetadataCommand.Batch batch
+        && outcome instanceof MetadataCommandResult.Batch each) {
       for (int i = 0; i < batch.commands().size(); i++) {
         follow(batch.commands().get(i), each.outcomes().get(i), after);
       }
@@ -38,7 +39,8 @@ final class VolumeModelRegistry {
                 .extent(abandon.pid())
                 .filter(extent -> extent.phase().needsRecovery())
                 .ifPresent(extent -> served.remove(extent.writer()));
-        case MetadataCommand.ChangeVolumes change when changes.add(change.id()) -> apply(change.change());
+        case MetadataCommand.ChangeVolumes change when changes.add(change.id()) ->
+            apply(change.change());
         default -> {} // the others move replicas, not content
       }
     }

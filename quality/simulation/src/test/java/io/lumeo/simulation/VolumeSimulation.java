@@ -65,14 +65,16 @@ final class VolumeSimulation {
     var models = new VolumeModelRegistry();
     this.allowedFailures = new AllowedFailures(cluster);
     this.inspector = new ClusterInvariantChecker(cluster, allowedFailures);
-    this.clients = new SimulatedVolumeClients(cluster, random, trace, models, allowedFailures, inspector);
+    this.clients =
+        new SimulatedVolumeClients(cluster, random, trace, models, allowedFailures, inspector);
     this.operator = new SimulatedOperator(cluster, random, trace, clients);
     this.faultInjector = new ClusterFaultInjector(cluster, random, trace, allowedFailures, clients);
     this.upgrade = new SimulatedUpgrade(cluster, random, trace, faultInjector);
     cluster.intercept((from, to, request, own) -> {
       var service = upgrade.of(to, own);
       if (++requests > MAX_REQUESTS) {
-        throw new AssertionError("requests go round in a circle: " + SimulationTrace.brief(request));
+        throw new AssertionError(
+            "requests go round in a circle: " + SimulationTrace.brief(request));
       }
       faultInjector.onRequest(from, to, request, service);
       var reply = service.handle(from, request);
@@ -81,7 +83,9 @@ final class VolumeSimulation {
     });
     cluster.observe((entry, outcome, state) -> {
       var command = decoded(entry);
-      trace.add(() -> "  commit %s = %s".formatted(SimulationTrace.brief(command), SimulationTrace.brief(outcome)));
+      trace.add(() ->
+          "  commit %s = %s"
+              .formatted(SimulationTrace.brief(command), SimulationTrace.brief(outcome)));
       upgrade.check(command);
       models.follow(command, (MetadataCommandResult) outcome, state);
       inspector.check();

@@ -1,9 +1,9 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/// Command output from a real host, as text: recorded in the rig, and replayed in tests
-/// that have none.
+/// Command output from a real host, as text: recorded in the rig, and replayed in tests that have
+/// none.
 ///
 /// ```text
 /// $ lvm version
@@ -110,7 +110,8 @@ public final class CommandTranscript {
       }
 
       @Override
-      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+      public CommandResult run(HostCommand command)
+          throws HostCommandException, InterruptedException {
         var answer = host.run(command);
         answers.put(command.toString(), answer);
         return answer;

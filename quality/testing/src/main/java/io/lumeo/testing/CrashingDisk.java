@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// be there, be missing, be torn at 512-byte sectors, or have been overtaken by later ones. A disk
 /// that keeps its flush promise and nothing else is the worst disk that an engine must survive.
 ///
-/// Disks that share a [SimulatedPowerSupply] lose power in the same instant. A copy of a disk, and so a
-/// crash, costs next to nothing, so thousands of crashes can be tried.
+/// Disks that share a [SimulatedPowerSupply] lose power in the same instant. A copy of a disk, and
+/// so a crash, costs next to nothing, so thousands of crashes can be tried.
 ///
 /// **Threads.** All methods may be called by many threads at once; each operation is done as a
 /// whole.

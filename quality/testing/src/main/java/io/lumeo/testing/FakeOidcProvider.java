@@ -113,10 +113,12 @@ public final class FakeOidcProvider implements AutoCloseable {
     var store = directory.resolve("provider.p12");
     var password = "changeit";
     var keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-    ExternalTool.of(List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
+    ExternalTool.of(
+            List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
         .run("-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost", "-ext", "san=dns:localhost")
         .expectSuccess();
-    ExternalTool.of(List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
+    ExternalTool.of(
+            List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
         .run("-exportcert", "-rfc", "-file", directory.resolve(CERTIFICATE))
         .expectSuccess();
     var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
@@ -236,7 +238,8 @@ public final class FakeOidcProvider implements AutoCloseable {
     var code = UUID.randomUUID().toString();
     codes.put(
         code,
-        new AuthorizationRequest(back, query.getOrDefault("nonce", ""), query.getOrDefault("code_challenge", "")));
+        new AuthorizationRequest(
+            back, query.getOrDefault("nonce", ""), query.getOrDefault("code_challenge", "")));
     var answer = refusal == null ? "code=" + code : "error=" + refusal;
     exchange
         .getResponseHeaders()

@@ -4,8 +4,8 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// The planning primitives of a [InMemoryStorageState], in the group of the first volume that is looked up.
+/// The planning primitives of a [InMemoryStorageState], in the group of the first volume that is
+/// looked up.
 final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMemoryPlanBuilder> {
   private final InMemoryStorageState store;
   private InMemoryStorageState.@Nullable Group group;

@@ -1,13 +1,13 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.naming.VolumeTags;
@@ -201,7 +201,8 @@ final class InMemoryPlanner {
         });
   }
 
-  private static InMemoryStorageState.ThinPool thinPoolOf(InMemoryStorageState.Content origin) throws Refused {
+  private static InMemoryStorageState.ThinPool thinPoolOf(InMemoryStorageState.Content origin)
+      throws Refused {
     var pool = origin.pool;
     if (pool == null) {
       throw new Refused("%s is not thin, so its snapshot needs a store".formatted(origin.name));
@@ -260,7 +261,8 @@ final class InMemoryPlanner {
                   change.origin(),
                   change.createdAt());
           made.sizeBytes = base == null ? change.sizeBytes() : base.sizeBytes;
-          made.blocks = base == null ? new InMemoryVolumeBlocks() : new InMemoryVolumeBlocks(base.blocks);
+          made.blocks =
+              base == null ? new InMemoryVolumeBlocks() : new InMemoryVolumeBlocks(base.blocks);
           made.tags = naming.tags();
           made.active = false;
           store.volumes.put(made.uuid, made);
@@ -413,7 +415,8 @@ final class InMemoryPlanner {
 
   void addDevice(InMemoryStorageState.Group group, String path, long bytes) {
     group.devices.add(
-        new Inventory.Device(store.nextUuid("pv"), path, group.uuid, new SpaceUsage(bytes, 0), false));
+        new Inventory.Device(
+            store.nextUuid("pv"), path, group.uuid, new SpaceUsage(bytes, 0), false));
   }
 
   private Draft trim(Change.Trim change) throws StorageSystemException {

@@ -1,12 +1,12 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
@@ -284,7 +284,8 @@ final class InMemoryStorageState {
   private static EnumSet<StorageCapability> capabilities(Content volume) {
     var can =
         switch (volume.kind) {
-          case THICK -> EnumSet.of(StorageCapability.CLASSIC_SNAPSHOT, StorageCapability.EXTEND_ONLINE);
+          case THICK ->
+              EnumSet.of(StorageCapability.CLASSIC_SNAPSHOT, StorageCapability.EXTEND_ONLINE);
           case THIN ->
               EnumSet.of(
                   StorageCapability.THIN_SNAPSHOT,
@@ -292,7 +293,10 @@ final class InMemoryStorageState {
                   StorageCapability.EXTEND_ONLINE,
                   StorageCapability.TRIM);
           case THIN_SNAPSHOT ->
-              EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.ROLL_BACK);
+              EnumSet.of(
+                  StorageCapability.THIN_SNAPSHOT,
+                  StorageCapability.CLONE,
+                  StorageCapability.ROLL_BACK);
           case CLASSIC_SNAPSHOT -> EnumSet.of(StorageCapability.ROLL_BACK);
           case OTHER -> EnumSet.noneOf(StorageCapability.class);
         };

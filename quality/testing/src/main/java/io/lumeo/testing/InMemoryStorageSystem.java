@@ -1,23 +1,23 @@
 package io.lumeo.testing;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -354,7 +354,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
       case IS_NOT_REACHED, HANGS, HANGS_AFTERWARDS -> throw notReached();
       case ANSWERS_GARBAGE -> throw new IllegalStateException("the report makes no sense");
       case CRASHES, CRASHES_AFTERWARDS -> throw new Crash();
-      case FAILS, HALF, IS_UNDONE -> throw new StorageSystemException.CommandFailed("the report failed");
+      case FAILS, HALF, IS_UNDONE ->
+          throw new StorageSystemException.CommandFailed("the report failed");
     }
   }
 
@@ -378,7 +379,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  public synchronized SnapshotDelta delta(String snapshot, @Nullable String base)
+      throws StorageSystemException {
     failToRead();
     var wanted = known(snapshot);
     if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
@@ -389,7 +391,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+  public synchronized List<VolumeRange> unmodifiedExtents(String snapshot)
+      throws StorageSystemException {
     failToRead();
     return known(snapshot).blocks.inherited();
   }
@@ -413,12 +416,13 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
-      throws StorageSystemException {
+  public synchronized VolumeRangeChannel open(
+      String volume, List<VolumeRange> parts, boolean writable) throws StorageSystemException {
     failToRead();
     var content = known(volume);
     if (writable && content.kind != Volume.Kind.THIN) {
-      throw new StorageSystemException.Refused("%s is whole, and not written to".formatted(content.name));
+      throw new StorageSystemException.Refused(
+          "%s is whole, and not written to".formatted(content.name));
     }
     return new InMemoryVolumeIo(content.blocks, parts, this::failToRead);
   }
@@ -452,7 +456,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+  public synchronized PlanOutcome apply(Plan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     var draft = plans().draft(plan.change());
     if (draft.group().sequence != plan.sequence()) {
       throw new StorageSystemException.StalePlan(
@@ -490,7 +495,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
         plan.id(), result, made, plan.steps().stream().map(Plan.Step::title).toList(), List.of());
   }
 
-  private PlanOutcome gone(Plan plan, InMemoryPlanner.Draft draft, InjectedFault mishap) throws StorageSystemException {
+  private PlanOutcome gone(Plan plan, InMemoryPlanner.Draft draft, InjectedFault mishap)
+      throws StorageSystemException {
     return switch (mishap) {
       case FAILS -> throw new StorageSystemException.CommandFailed(plan.id() + " failed");
       case HANGS -> {
@@ -540,7 +546,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public synchronized PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     failToRead();
     var known = unfinished.remove(plan.plan().id());
     if (known == null || known.stepsDone() == 0) {
@@ -589,11 +596,15 @@ public final class InMemoryStorageSystem implements StorageSystem {
     request
         .sentinels()
         .forEach(path ->
-            checks.add(new InspectionReport.CheckOutcome("find " + path, snapshot.readable, "looked for")));
+            checks.add(
+                new InspectionReport.CheckOutcome(
+                    "find " + path, snapshot.readable, "looked for")));
     request
         .checksums()
         .forEach((path, total) ->
-            checks.add(new InspectionReport.CheckOutcome("checksum of " + path, snapshot.readable, total)));
+            checks.add(
+                new InspectionReport.CheckOutcome(
+                    "checksum of " + path, snapshot.readable, total)));
     var copied = new ArrayList<String>();
     for (var path : request.copyOut()) {
       checks.add(new InspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));

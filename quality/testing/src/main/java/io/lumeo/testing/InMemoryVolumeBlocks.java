@@ -96,7 +96,8 @@ final class InMemoryVolumeBlocks {
 
   @Override
   public synchronized boolean equals(Object other) {
-    return other instanceof InMemoryVolumeBlocks blocksOfOther && blocks.equals(blocksOfOther.blocks);
+    return other instanceof InMemoryVolumeBlocks blocksOfOther
+        && blocks.equals(blocksOfOther.blocks);
   }
 
   @Override

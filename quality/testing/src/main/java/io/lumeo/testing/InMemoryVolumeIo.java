@@ -3,8 +3,8 @@ package io.lumeo.testing;
 import static io.lumeo.testing.InMemoryVolumeBlocks.BLOCK_BYTES;
 
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -42,7 +42,8 @@ public final class SampleDataPool {
         "host",
         Instant.EPOCH,
         List.of(
-            pool("names", JsonRecordMapper.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
+            pool("names", JsonRecordMapper.with(plain, "dataPool", "data"), 1),
+            pool("data", plain, 1000)),
         List.of(
             JsonRecordMapper.with(
                 db, "attributes", new Volume.Attributes(null, null, null, null, "data", null))),
@@ -53,6 +54,17 @@ public final class SampleDataPool {
   private static Pool pool(String name, PoolTraits traits, long sizeBytes) {
     var empty = new SpaceUsage(sizeBytes, 0);
     return new Pool(
-        name, name, traits, null, empty, null, 1, 1, null, new TreeSet<>(), HealthStatus.ok(), Set.of());
+        name,
+        name,
+        traits,
+        null,
+        empty,
+        null,
+        1,
+        1,
+        null,
+        new TreeSet<>(),
+        HealthStatus.ok(),
+        Set.of());
   }
 }

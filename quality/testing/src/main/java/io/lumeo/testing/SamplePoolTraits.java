@@ -24,7 +24,8 @@ public final class SamplePoolTraits {
 
   /// Allocates volumes fully, and holds other pools.
   public static final PoolTraits VOLUME_GROUP =
-      new PoolTraits("volume group", false, true, null, false, null, SnapshotNamingRules.DEFAULT, REMEDIES);
+      new PoolTraits(
+          "volume group", false, true, null, false, null, SnapshotNamingRules.DEFAULT, REMEDIES);
 
   /// Thin, and draws from a group.
   public static final PoolTraits THIN_POOL =

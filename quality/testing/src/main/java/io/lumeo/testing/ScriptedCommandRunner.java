@@ -1,9 +1,9 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -67,7 +67,8 @@ public final class ScriptedCommandRunner implements CommandRunner {
   private final List<HostCommand> executed = new CopyOnWriteArrayList<>();
   private final List<InjectedFault> injectedFaults = new CopyOnWriteArrayList<>();
 
-  private ScriptedCommandRunner(Script script, Random random, double probability, Set<InjectedFault> mishaps) {
+  private ScriptedCommandRunner(
+      Script script, Random random, double probability, Set<InjectedFault> mishaps) {
     this.script = script;
     this.random = random;
     this.probability = probability;
@@ -81,7 +82,8 @@ public final class ScriptedCommandRunner implements CommandRunner {
 
   /// The same, where something goes wrong with each command by this probability, 0 to 1.
   public ScriptedCommandRunner unreliable(Random random, double probability) {
-    return new ScriptedCommandRunner(script, random, probability, EnumSet.allOf(InjectedFault.class));
+    return new ScriptedCommandRunner(
+        script, random, probability, EnumSet.allOf(InjectedFault.class));
   }
 
   /// The same, where only these go wrong.
@@ -135,7 +137,8 @@ public final class ScriptedCommandRunner implements CommandRunner {
     return switch (mishap) {
       case FAILS -> failure(FAILED, "it failed because the test wants it");
       case IS_NOT_STARTED ->
-          throw new HostCommandException.NotStarted(command + " could not be started: the test's doing");
+          throw new HostCommandException.NotStarted(
+              command + " could not be started: the test's doing");
       case HANGS -> throw timedOut(command);
       case HANGS_AFTERWARDS -> {
         script.run(command);
@@ -167,7 +170,8 @@ public final class ScriptedCommandRunner implements CommandRunner {
   }
 
   private static HostCommandException timedOut(HostCommand command) {
-    return new HostCommandException.TimedOut(command + " was ended after its deadline: the test's doing");
+    return new HostCommandException.TimedOut(
+        command + " was ended after its deadline: the test's doing");
   }
 
   private static CommandResult answer(CommandResult answer, String stdout) {

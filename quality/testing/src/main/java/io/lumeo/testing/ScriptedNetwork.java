@@ -2,8 +2,8 @@ package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcTransport;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

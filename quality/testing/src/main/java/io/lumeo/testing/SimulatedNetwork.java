@@ -1,10 +1,10 @@
 package io.lumeo.testing;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.RpcTransport;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// A network between [SimulatedEventLoop]s that can cut links in one direction, and lose, delay, repeat
-/// and reorder messages. Not thread-safe.
+/// A network between [SimulatedEventLoop]s that can cut links in one direction, and lose, delay,
+/// repeat and reorder messages. Not thread-safe.
 public final class SimulatedNetwork {
   private record Listener(SimulatedEventLoop loop, RpcHandler service) {}
 
@@ -69,7 +69,12 @@ public final class SimulatedNetwork {
 
   @SuppressWarnings("unchecked") // a service answers a request with its type of reply
   private <R extends Record> CompletableFuture<R> send(
-      String from, PeerIdentity peer, SimulatedEventLoop loop, String to, ClusterRequest<R> request, Duration timeout) {
+      String from,
+      PeerIdentity peer,
+      SimulatedEventLoop loop,
+      String to,
+      ClusterRequest<R> request,
+      Duration timeout) {
     var result = new CompletableFuture<R>();
     var timer = loop.schedule(timeout, () -> result.completeExceptionally(unreachable(to)));
     Consumer<Runnable> reply =

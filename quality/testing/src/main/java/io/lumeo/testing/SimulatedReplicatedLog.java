@@ -1,8 +1,8 @@
 package io.lumeo.testing;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.ReplicatedLog.StateMachine;
@@ -412,7 +412,10 @@ public final class SimulatedReplicatedLog {
 
     ClusterException notLeader() {
       var hint =
-          known.stream().filter(m -> m.node().equals(knownLeader)).map(RaftMember::address).findAny();
+          known.stream()
+              .filter(m -> m.node().equals(knownLeader))
+              .map(RaftMember::address)
+              .findAny();
       return new ClusterException(
           Code.NOT_LEADER, "master " + member.node() + " is not the leader", hint.orElse(null));
     }

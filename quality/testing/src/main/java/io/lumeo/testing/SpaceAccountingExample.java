@@ -3,9 +3,9 @@ package io.lumeo.testing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,16 +129,20 @@ public final class SpaceAccountingExample {
   private void create() throws IOException {
     var thick = new ClusterVolumeChange.Options(2, 1, true, null, false);
     submit(
-        "create", new ClusterVolumeChange.Create("volume1", "volume1", 3 * GIB, thick, new TreeSet<>()));
+        "create",
+        new ClusterVolumeChange.Create("volume1", "volume1", 3 * GIB, thick, new TreeSet<>()));
   }
 
   private void snapshot() throws IOException {
-    var snapshot = new ClusterVolumeChange.SnapshotSpec("volume1", "snap1", "snap1", new TreeSet<>());
+    var snapshot =
+        new ClusterVolumeChange.SnapshotSpec("volume1", "snap1", "snap1", new TreeSet<>());
     submit("snapshot", new ClusterVolumeChange.Snapshot(List.of(snapshot)));
   }
 
   private void cloneThick() throws IOException {
-    submit("clone", new ClusterVolumeChange.Clone("snap1", "volume2", "volume2", true, new TreeSet<>()));
+    submit(
+        "clone",
+        new ClusterVolumeChange.Clone("snap1", "volume2", "volume2", true, new TreeSet<>()));
   }
 
   private void submit(String id, ClusterVolumeChange change) throws IOException {

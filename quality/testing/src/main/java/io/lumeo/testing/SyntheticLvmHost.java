@@ -1,8 +1,8 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -25,8 +25,8 @@ class ExternalToolTest {
 
   @Test
   void aProgramThatTakesTooLongIsKilled() {
-    assertThatThrownBy(
-            () -> ExternalTool.of(List.of("sleep")).within(Duration.ofMillis(50)).run(Integer.MAX_VALUE))
+    assertThatThrownBy(() ->
+            ExternalTool.of(List.of("sleep")).within(Duration.ofMillis(50)).run(Integer.MAX_VALUE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("not done after PT0.05S");
   }

@@ -49,7 +49,8 @@ class ScriptedCommandRunnerTest {
     assertFails(InjectedFault.IS_INTERRUPTED, InterruptedException.class);
     assertThat(only(InjectedFault.IS_KILLED_AFTERWARDS).run(COMMAND).exitCode()).isEqualTo(137);
     assertThat(only(InjectedFault.ANSWERS_HALF).run(COMMAND).stdout()).isEqualTo("a long");
-    assertThat(only(InjectedFault.ANSWERS_GARBAGE).run(COMMAND).stdout()).isNotEqualTo("a long answer");
+    assertThat(only(InjectedFault.ANSWERS_GARBAGE).run(COMMAND).stdout())
+        .isNotEqualTo("a long answer");
     assertThat(done).as("each of these was done").hasValue(6);
   }
 

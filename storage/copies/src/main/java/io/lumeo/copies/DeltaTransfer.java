@@ -2,9 +2,9 @@ package io.lumeo.copies;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -76,9 +76,11 @@ record DeltaTransfer(
         if (progress.isCancelled()) {
           throw new Cancelled(
               ("the copy was cancelled after %s of %s; the next attempt resumes from the"
-                  + " last complete batch of up to %s")
+                      + " last complete batch of up to %s")
                   .formatted(
-                      HumanFormat.bytes(before + at), HumanFormat.bytes(total), HumanFormat.bytes(BATCH_BYTES)));
+                      HumanFormat.bytes(before + at),
+                      HumanFormat.bytes(total),
+                      HumanFormat.bytes(BATCH_BYTES)));
         }
         var buffer = await(next);
         long nextOffset = at + buffer.remaining();

@@ -4,11 +4,11 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.naming.VolumeTags;
@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 ///
 /// A copy starts as a clone of an earlier copy and receives the delta. It is then made read-only
 /// and compared with its source, and only then marked as complete. The earlier copy and its source
-/// are checked for modifications first; see [SnapshotCopyVerifier]. An interrupted copy is resumed. A tag
-/// on the copy names its source, so neither side keeps state.
+/// are checked for modifications first; see [SnapshotCopyVerifier]. An interrupted copy is resumed.
+/// A tag on the copy names its source, so neither side keeps state.
 ///
 /// The last copied snapshot is held on the source until the next copy is complete; without it the
 /// whole volume would be sent again.
@@ -53,7 +53,8 @@ public final class SnapshotCopier {
     /// Like [#apply], but treats a rollback as a failure.
     ///
     /// @throws StorageSystemException if the change is rejected, fails or is rolled back
-    default PlanOutcome applyOrThrow(StorageSystem system, Change change) throws StorageSystemException {
+    default PlanOutcome applyOrThrow(StorageSystem system, Change change)
+        throws StorageSystemException {
       var outcome = apply(system, change);
       if (outcome.result() == PlanOutcome.Result.UNDONE) {
         throw new CommandFailed(
@@ -87,7 +88,8 @@ public final class SnapshotCopier {
   /// @throws StorageSystemException if the copy would be rejected or would not fit
   public CopyPreview dryRun(SnapshotCopyRequest request) throws StorageSystemException {
     var targetInventory = target.basicInventory();
-    var proposal = preview(request.snapshot(), request.pool(), source.basicInventory(), targetInventory);
+    var proposal =
+        preview(request.snapshot(), request.pool(), source.basicInventory(), targetInventory);
     if (proposal.existing().isEmpty() && proposal.resumable().isEmpty()) {
       targetSpace(targetInventory, request.pool()).check(proposal.delta().written());
       var _ = target.plan(beginCopyChange(request, proposal, request.tags()));
@@ -95,11 +97,15 @@ public final class SnapshotCopier {
     return proposal;
   }
 
-  private CopyPreview preview(String uuid, String pool, Inventory sourceInventory, Inventory targetInventory)
+  private CopyPreview preview(
+      String uuid, String pool, Inventory sourceInventory, Inventory targetInventory)
       throws StorageSystemException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
     checkImmutable(sourceInventory, snapshot);
-    var pairs = pairs(snapshot, pool, sourceInventory, targetInventory).filter(SnapshotCopyPair::isReadOnly).toList();
+    var pairs =
+        pairs(snapshot, pool, sourceInventory, targetInventory)
+            .filter(SnapshotCopyPair::isReadOnly)
+            .toList();
     var existing =
         pairs.stream()
             .filter(pair -> isCopyOf(pair.copy(), uuid))
@@ -108,16 +114,25 @@ public final class SnapshotCopier {
             .or(() -> original(snapshot, pool, targetInventory));
     if (existing.isPresent()) {
       return new CopyPreview(
-          snapshot, existing, Optional.empty(), Optional.empty(), new SnapshotDelta(List.of(), List.of()));
+          snapshot,
+          existing,
+          Optional.empty(),
+          Optional.empty(),
+          new SnapshotDelta(List.of(), List.of()));
     }
     for (var incomplete : incompleteCopies(snapshot, pool, targetInventory)) {
       var baseUuid = VolumeTags.copyBaseIn(incomplete.tags());
-      var older = baseUuid.flatMap(id -> withContentOf(id, sourceInventory)).filter(Volume::readOnly);
+      var older =
+          baseUuid.flatMap(id -> withContentOf(id, sourceInventory)).filter(Volume::readOnly);
       if (isCopyOf(incomplete, uuid) && (baseUuid.isEmpty() || older.isPresent())) {
         var base =
             pairs.stream().filter(pair -> older.equals(Optional.of(pair.snapshot()))).findFirst();
         return new CopyPreview(
-            snapshot, Optional.empty(), Optional.of(incomplete), base, delta(snapshot, older, pool));
+            snapshot,
+            Optional.empty(),
+            Optional.of(incomplete),
+            base,
+            delta(snapshot, older, pool));
       }
     }
     var base = closest(snapshot, pairs.stream());
@@ -142,7 +157,7 @@ public final class SnapshotCopier {
     if (!snapshot.readOnly()) {
       throw new Refused(
           ("%s is writable, so its copy could diverge; make it read-only first, or take a"
-              + " read-only snapshot")
+                  + " read-only snapshot")
               .formatted(sourceInventory.nameOf(snapshot)));
     }
   }
@@ -156,14 +171,16 @@ public final class SnapshotCopier {
             snapshot.isSnapshot() && snapshot.readOnly() && snapshot.pool().equals(pool));
   }
 
-  private SnapshotDelta delta(Volume snapshot, Optional<Volume> older, String pool) throws StorageSystemException {
+  private SnapshotDelta delta(Volume snapshot, Optional<Volume> older, String pool)
+      throws StorageSystemException {
     return source
         .delta(snapshot.uuid(), older.map(Volume::uuid).orElse(null))
         .alignedTo(target.sectorBytes(pool), snapshot.sizeBytes());
   }
 
   /// The incomplete copies in a pool of any snapshot of the same volume.
-  private static List<Volume> incompleteCopies(Volume snapshot, String pool, Inventory targetInventory) {
+  private static List<Volume> incompleteCopies(
+      Volume snapshot, String pool, Inventory targetInventory) {
     return targetInventory.volumes().stream()
         .filter(copy -> copy.isIncompleteCopy() && !VolumeTags.isInTrash(copy.tags()))
         .filter(copy -> copy.pool().equals(pool) && originOf(snapshot).equals(copy.origin()))
@@ -192,13 +209,13 @@ public final class SnapshotCopier {
 
   private static NotFound notFound(StorageSystem system, String uuid) {
     return new NotFound(
-        "%s no longer exists on %s"
-            .formatted(HumanFormat.sanitize(uuid), system.name()));
+        "%s no longer exists on %s".formatted(HumanFormat.sanitize(uuid), system.name()));
   }
 
   /// The snapshot with this UUID, or one that is tagged as having the same content.
   private static Optional<Volume> withContentOf(String uuid, Inventory sourceInventory) {
-    return sourceInventory.volume(uuid)
+    return sourceInventory
+        .volume(uuid)
         .or(() ->
             sourceInventory.volumes().stream()
                 .filter(one -> one.tags().contains(VolumeTags.sameAs(uuid)))
@@ -228,7 +245,8 @@ public final class SnapshotCopier {
   }
 
   /// The common snapshot closest in time.
-  private static Optional<SnapshotCopyPair> closest(Volume snapshot, Stream<SnapshotCopyPair> common) {
+  private static Optional<SnapshotCopyPair> closest(
+      Volume snapshot, Stream<SnapshotCopyPair> common) {
     var takenAt = takenAt(snapshot);
     return common.min(
         Comparator.comparing(base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
@@ -237,17 +255,20 @@ public final class SnapshotCopier {
   /// The creation time of a snapshot; for a copy, that of its source.
   public static Instant takenAt(Volume snapshot) {
     var createdAt = snapshot.createdAt();
-    return VolumeTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
+    return VolumeTags.createdIn(snapshot.tags())
+        .orElse(createdAt == null ? Instant.EPOCH : createdAt);
   }
 
   /// Copies a snapshot, resuming an earlier attempt if possible. On return, the copy equals the
   /// snapshot.
   ///
-  /// @throws StorageSystemException.OutOfSpace if it would not fit; checked before starting and again
-  ///     before each batch
+  /// @throws StorageSystemException.OutOfSpace if it would not fit; checked before starting and
+  ///   again before each batch
   /// @throws StorageSystemException.Cancelled if it is cancelled; the next attempt resumes it
-  /// @throws StorageSystemException.CommandFailed if the new copy differs from the snapshot; it is deleted
-  public CopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress) throws StorageSystemException {
+  /// @throws StorageSystemException.CommandFailed if the new copy differs from the snapshot; it is
+  ///   deleted
+  public CopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     var operation = new CopyOperation(request, progress);
     while (true) {
       var copied = operation.attempt();
@@ -286,7 +307,8 @@ public final class SnapshotCopier {
       return copied;
     }
 
-    private Optional<CopyResult> verifyExisting(SnapshotCopyPair pair) throws StorageSystemException {
+    private Optional<CopyResult> verifyExisting(SnapshotCopyPair pair)
+        throws StorageSystemException {
       if (!stillMatches(pair)) {
         if (isCopyOf(pair.copy(), request.snapshot())) {
           reject(target, pair);
@@ -294,8 +316,7 @@ public final class SnapshotCopier {
           reject(
               source,
               new SnapshotCopyPair(
-                  /* snapshot= */ pair.copy(),
-                  /* copy= */ pair.snapshot())); // a reverse copy
+                  /* snapshot= */ pair.copy(), /* copy= */ pair.snapshot())); // a reverse copy
         }
         return Optional.empty();
       }
@@ -303,7 +324,8 @@ public final class SnapshotCopier {
       return Optional.of(result(pair.copy(), Optional.empty(), true));
     }
 
-    private Optional<CopyResult> create(CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
+    private Optional<CopyResult> create(
+        CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
         throws StorageSystemException {
       var snapshot = proposal.snapshot();
       closest(snapshot, pairs(snapshot, request.pool(), sourceInventory, targetInventory))
@@ -334,7 +356,8 @@ public final class SnapshotCopier {
       return verifyAndComplete(proposal, copy);
     }
 
-    private String beginOrResume(CopyPreview proposal, TargetSpaceChecker targetSpace) throws StorageSystemException {
+    private String beginOrResume(CopyPreview proposal, TargetSpaceChecker targetSpace)
+        throws StorageSystemException {
       var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
       warnings.addAll(sectors.warnings());
       if (proposal.resumable().isPresent()) {
@@ -382,10 +405,12 @@ public final class SnapshotCopier {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
           : new SnapshotCopyVerifier(/* source= */ target, /* target= */ source, progress)
-              .stillMatches(new SnapshotCopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
+              .stillMatches(
+                  new SnapshotCopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
     }
 
-    private void reject(StorageSystem systemOfCopy, SnapshotCopyPair pair) throws StorageSystemException {
+    private void reject(StorageSystem systemOfCopy, SnapshotCopyPair pair)
+        throws StorageSystemException {
       applier.applyOrThrow(systemOfCopy, pair.markDiverged(true));
       warnings.add(
           "%s or its copy %s was modified, so that copy is marked as diverged and was not used"
@@ -406,14 +431,19 @@ public final class SnapshotCopier {
   /// Removes incomplete copies of the volume that cannot be resumed because their source or base is
   /// gone.
   private void removeUnresumable(
-      SnapshotCopyRequest request, CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
+      SnapshotCopyRequest request,
+      CopyPreview proposal,
+      Inventory sourceInventory,
+      Inventory targetInventory)
       throws StorageSystemException {
     var kept = proposal.resumable().map(Volume::uuid);
     for (var copy : incompleteCopies(proposal.snapshot(), request.pool(), targetInventory)) {
       boolean isUnresumable =
           !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
-                  || VolumeTags.copySourceIn(copy.tags()).flatMap(sourceInventory::volume).isEmpty());
+                  || VolumeTags.copySourceIn(copy.tags())
+                      .flatMap(sourceInventory::volume)
+                      .isEmpty());
       if (isUnresumable) {
         applier.applyOrThrow(target, new Change.Purge(copy.uuid()));
       }
@@ -459,7 +489,8 @@ public final class SnapshotCopier {
             .orElse(Long.MAX_VALUE);
     long requiredBytes = proposal.snapshot().sizeBytes();
     if (currentBytes < requiredBytes) {
-      applier.applyOrThrow(target, new Change.ExtendVolume(copy, requiredBytes, Change.FileSystemResize.LEAVE));
+      applier.applyOrThrow(
+          target, new Change.ExtendVolume(copy, requiredBytes, Change.FileSystemResize.LEAVE));
     }
   }
 
@@ -474,9 +505,12 @@ public final class SnapshotCopier {
 
   /// Releases the holds on older snapshots. A newer one that was copied first stays held as the
   /// base.
-  private void releaseOlderHolds(SnapshotCopyRequest request, Inventory sourceInventory) throws StorageSystemException {
+  private void releaseOlderHolds(SnapshotCopyRequest request, Inventory sourceInventory)
+      throws StorageSystemException {
     var copied =
-        sourceInventory.volume(request.snapshot()).orElseThrow(() -> notFound(source, request.snapshot()));
+        sourceInventory
+            .volume(request.snapshot())
+            .orElseThrow(() -> notFound(source, request.snapshot()));
     var tag = VolumeTags.hold(request.holder());
     for (var other : sourceInventory.volumes()) {
       if (other.tags().contains(tag)
@@ -494,7 +528,11 @@ public final class SnapshotCopier {
     try {
       applier.applyOrThrow(source, change);
     } catch (Refused | StorageSystemException.OutOfSpace refusal) {
-      if (source.basicInventory().pool(snapshot.pool()).filter(pool -> !pool.health().isOk()).isEmpty()) {
+      if (source
+          .basicInventory()
+          .pool(snapshot.pool())
+          .filter(pool -> !pool.health().isOk())
+          .isEmpty()) {
         throw refusal;
       }
     }

@@ -1,8 +1,8 @@
 package io.lumeo.copies;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,8 @@ public record SnapshotCopyComparer(
   /// @param pool the uuid of the target pool
   /// @return no result for a copy whose source snapshot has been deleted
   /// @throws StorageSystemException.Cancelled if `progress` asks to stop
-  public List<Result> compare(String origin, String pool, ProgressMonitor progress) throws StorageSystemException {
+  public List<Result> compare(String origin, String pool, ProgressMonitor progress)
+      throws StorageSystemException {
     var verifier = new SnapshotCopyVerifier(source, target, progress);
     var pairs =
         SnapshotCopyPair.allOf(origin, pool, source.basicInventory(), target.basicInventory())

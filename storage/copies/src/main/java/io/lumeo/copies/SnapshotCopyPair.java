@@ -14,7 +14,8 @@ public record SnapshotCopyPair(Volume snapshot, Volume copy) {
   /// The complete copies in a pool of the snapshots of one volume, whose sources still exist.
   ///
   /// @param origin the uuid of that volume
-  static Stream<SnapshotCopyPair> allOf(String origin, String pool, Inventory sourceInventory, Inventory targetInventory) {
+  static Stream<SnapshotCopyPair> allOf(
+      String origin, String pool, Inventory sourceInventory, Inventory targetInventory) {
     return targetInventory.volumes().stream()
         .filter(copy -> copy.pool().equals(pool) && origin.equals(copy.origin()))
         .filter(copy -> !copy.isIncompleteCopy() && !VolumeTags.isInTrash(copy.tags()))

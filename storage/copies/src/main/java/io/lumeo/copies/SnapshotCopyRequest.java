@@ -9,6 +9,6 @@ import java.util.SortedSet;
 /// @param name the name of the copy
 /// @param tags tags for the copy, in addition to those that identify its source
 /// @param holder the name of the hold that keeps the source snapshot as the next base: letters,
-///     digits and `_+.-`
+///   digits and `_+.-`
 public record SnapshotCopyRequest(
     String snapshot, String pool, String name, SortedSet<String> tags, String holder) {}

@@ -6,8 +6,8 @@ import static io.lumeo.storage.content.VolumeRange.union;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -31,12 +31,14 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   ///
   /// @param equal a pair of the same volume that is known to be equal; without one, all data is
   ///   read
-  boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal) throws StorageSystemException {
+  boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> equal)
+      throws StorageSystemException {
     return matches(pair, equal, List.of());
   }
 
   /// @param unmodified further ranges that are known to be equal
-  private boolean matches(SnapshotCopyPair pair, Optional<SnapshotCopyPair> base, List<VolumeRange> unmodified)
+  private boolean matches(
+      SnapshotCopyPair pair, Optional<SnapshotCopyPair> base, List<VolumeRange> unmodified)
       throws StorageSystemException {
     var snapshot = pair.snapshot();
     var copy = pair.copy();
@@ -52,9 +54,13 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
 
     // Where only the copy has changed, as in the rest of a larger block, it must equal its base.
     var onlyOnTarget =
-        subtract(union(onTarget.written(), onTarget.emptied()), union(onSource.written(), onSource.emptied()));
-    var asBase = VolumeRange.normalize(onlyOnTarget, base.map(it -> it.copy().sizeBytes()).orElse(0L));
-    var zeroes = subtract(union(onSource.emptied(), subtract(onlyOnTarget, asBase)), onTarget.emptied());
+        subtract(
+            union(onTarget.written(), onTarget.emptied()),
+            union(onSource.written(), onSource.emptied()));
+    var asBase =
+        VolumeRange.normalize(onlyOnTarget, base.map(it -> it.copy().sizeBytes()).orElse(0L));
+    var zeroes =
+        subtract(union(onSource.emptied(), subtract(onlyOnTarget, asBase)), onTarget.emptied());
     return checksumsMatch(source, snapshot, copy, subtract(onSource.written(), unmodified))
         && (base.isEmpty() || checksumsMatch(target, base.get().copy(), copy, asBase))
         && ZeroRangeVerifier.readsAsZeroes(target, copy.uuid(), subtract(zeroes, unmodified));
@@ -72,7 +78,8 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
         .anyMatch(level -> excessBytes < level.unitBytes());
   }
 
-  private SnapshotDelta changesOf(Volume copy, Optional<SnapshotCopyPair> base) throws StorageSystemException {
+  private SnapshotDelta changesOf(Volume copy, Optional<SnapshotCopyPair> base)
+      throws StorageSystemException {
     try {
       return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
     } catch (StorageSystemException.Refused _) {
@@ -112,10 +119,12 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
   }
 
   /// Unmodified ranges can only shrink, so their total length identifies them.
-  private String fingerprint(SnapshotCopyPair pair, List<VolumeRange> unmodified) throws StorageSystemException {
+  private String fingerprint(SnapshotCopyPair pair, List<VolumeRange> unmodified)
+      throws StorageSystemException {
     var copy = pair.copy();
     var digest = Sha256.newDigest();
-    digest.update(bytes(pair.snapshot().sizeBytes(), copy.sizeBytes(), VolumeRange.totalBytes(unmodified)));
+    digest.update(
+        bytes(pair.snapshot().sizeBytes(), copy.sizeBytes(), VolumeRange.totalBytes(unmodified)));
     for (var batch :
         DeltaTransfer.batches(subtract(target.delta(copy.uuid(), null).written(), unmodified))) {
       checkNotCancelled(copy);

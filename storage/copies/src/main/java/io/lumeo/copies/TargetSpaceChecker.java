@@ -2,10 +2,10 @@ package io.lumeo.copies;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
-import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.VolumeRange;
 import java.util.List;
@@ -44,7 +44,8 @@ public record TargetSpaceChecker(StorageSystem system, Pool pool) {
 
   /// Assumes default volume options, with which copies are created.
   private long requiredBytes(List<VolumeRange> extents) {
-    return VolumeRange.coveredBytes(extents, pool.unitBytes()) * pool.traits().replicasFor(Map.of());
+    return VolumeRange.coveredBytes(extents, pool.unitBytes())
+        * pool.traits().replicasFor(Map.of());
   }
 
   private void check(List<VolumeRange> extents, SpaceUsage data) throws OutOfSpace {

@@ -1,9 +1,9 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

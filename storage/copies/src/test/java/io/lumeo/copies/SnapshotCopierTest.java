@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
@@ -57,7 +57,9 @@ class SnapshotCopierTest {
             .thinPool("far", "pool", GIB, GIB);
     copier =
         new SnapshotCopier(
-            here, there, (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()));
+            here,
+            there,
+            (on, change) -> on.apply(on.planFromCachedState(change), ProgressMonitor.none()));
     home = here.thinVolume("thin", "home", 10 * GIB);
     here.overwrite(home, new VolumeRange(0, MIB));
   }
@@ -68,7 +70,8 @@ class SnapshotCopierTest {
     return here.contents().volume("vg/" + name).orElseThrow();
   }
 
-  private static void change(InMemoryStorageSystem system, Change change) throws StorageSystemException {
+  private static void change(InMemoryStorageSystem system, Change change)
+      throws StorageSystemException {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -255,7 +258,9 @@ class SnapshotCopierTest {
     var monday = snapshot("monday");
     there.overwrite(copy(monday).volume(), new VolumeRange(5 * MIB, 64 * KIB));
 
-    var again = copier.copy(JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
+    var again =
+        copier.copy(
+            JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
 
     assertThat(again.unchanged()).isFalse();
     assertThat(here.hasSameContent(monday.uuid(), there, again.volume())).isTrue();
@@ -343,7 +348,8 @@ class SnapshotCopierTest {
     there.overwrite(incompleteCopy(monday, 10 * GIB), new VolumeRange(5 * MIB, 64 * KIB));
     var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
 
-    var copied = copier.copy(JsonRecordMapper.with(request(monday), "tags", tags), ProgressMonitor.none());
+    var copied =
+        copier.copy(JsonRecordMapper.with(request(monday), "tags", tags), ProgressMonitor.none());
 
     assertThat(copied.name()).isEqualTo("home-monday");
   }
@@ -353,10 +359,12 @@ class SnapshotCopierTest {
     var monday = snapshot("monday");
     incompleteCopy(monday, 10 * GIB + 2 * MIB);
     var back =
-        new SnapshotCopyRequest(copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
+        new SnapshotCopyRequest(
+            copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
 
     var copied =
-        new SnapshotCopier(there, here, SnapshotCopierTest::apply).copy(back, ProgressMonitor.none());
+        new SnapshotCopier(there, here, SnapshotCopierTest::apply)
+            .copy(back, ProgressMonitor.none());
 
     assertThat(copied.warnings()).isEmpty();
     assertThat(copied.volume()).isEqualTo(monday.uuid());
@@ -405,7 +413,8 @@ class SnapshotCopierTest {
     assertThat(copy(snapshot("tuesday")).base()).contains("sunday");
   }
 
-  private static PlanOutcome apply(StorageSystem system, Change change) throws StorageSystemException {
+  private static PlanOutcome apply(StorageSystem system, Change change)
+      throws StorageSystemException {
     return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
@@ -418,7 +427,8 @@ class SnapshotCopierTest {
     var taken =
         new SnapshotCopyRequest(
             tuesday.uuid(), request(tuesday).pool(), "home-monday", new TreeSet<>(), "there");
-    assertThatThrownBy(() -> copier.copy(taken, ProgressMonitor.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> copier.copy(taken, ProgressMonitor.none()))
+        .isInstanceOf(Refused.class);
     assertThat(held()).containsExactly("monday");
   }
 
@@ -440,7 +450,9 @@ class SnapshotCopierTest {
       copyOnABadDay(snapshot("day" + day), random);
       for (var copy : there.contents().volumes()) {
         var of = VolumeTags.copySourceIn(copy.tags()).orElseThrow();
-        assertThat(VolumeTags.isIncompleteCopy(copy.tags()) || here.hasSameContent(of, there, copy.uuid()))
+        assertThat(
+                VolumeTags.isIncompleteCopy(copy.tags())
+                    || here.hasSameContent(of, there, copy.uuid()))
             .as("day %d, %s", day, copy.name())
             .isTrue();
       }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// it is unlocked.
 ///
 /// @param type the `blkid` type: `ext4`, `xfs`, `swap`, `LVM2_member`; [#ENCRYPTED] for an
-///     encrypted volume that is locked or still empty
+///   encrypted volume that is locked or still empty
 /// @param uuid the file system's UUID, not the volume's; null if it has none
 /// @param mountPoint its mount point in the host's namespace, or null
 /// @param usage as reported by the file system; null unless it is mounted

@@ -1,16 +1,16 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.Closeable;
 import java.io.IOException;
@@ -67,7 +67,8 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     return forward(target -> target.diagnose(advisors));
   }
 
@@ -175,17 +176,20 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     return forward(target -> target.resume(plan, progress));
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     return forward(target -> target.undo(plan, progress));
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     return forward(target -> target.inspect(request, progress));
   }
 }

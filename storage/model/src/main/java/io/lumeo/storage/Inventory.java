@@ -1,8 +1,8 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -39,7 +39,8 @@ public record Inventory(
   }
 
   /// The warning of an inventory that [is stale][#isStale].
-  public static final String STALE_WARNING = "the system could not confirm its current state, so this data may be old";
+  public static final String STALE_WARNING =
+      "the system could not confirm its current state, so this data may be old";
 
   /// A physical device under a pool.
   ///
@@ -66,7 +67,9 @@ public record Inventory(
     }
     var data = Objects.requireNonNullElse(sample.data(), pool.data());
     var polled = JsonRecordMapper.with(pool, Map.of("data", data, "health", sample.health()));
-    return sample.metadata() == null ? polled : JsonRecordMapper.with(polled, "metadata", sample.metadata());
+    return sample.metadata() == null
+        ? polled
+        : JsonRecordMapper.with(polled, "metadata", sample.metadata());
   }
 
   private static Volume withUsage(Volume volume, @Nullable UsageSample sample) {

@@ -38,12 +38,14 @@ public final class IoExceptionMapper {
       case StorageException.Busy _ -> new Busy(text, remedies);
       case StorageException.OutOfSpace _ -> new OutOfSpace(text, 0, remedies);
       case StorageException.Unsupported _ -> new Unsupported(text, remedies);
-      case StorageException.AlreadyExists _ -> new StorageSystemException.AlreadyExists(text, remedies);
+      case StorageException.AlreadyExists _ ->
+          new StorageSystemException.AlreadyExists(text, remedies);
       case StorageException.InvalidArgument _, StorageException.OutOfRange _ ->
           new StorageSystemException.InvalidArgument(text, remedies);
       case StorageException.Denied _ -> new StorageSystemException.Denied(text, remedies);
       case StorageException.ReadOnly _ -> new StorageSystemException.ReadOnly(text, remedies);
-      case StorageException.Damaged _ -> new StorageSystemException.Damaged(text, failure, remedies);
+      case StorageException.Damaged _ ->
+          new StorageSystemException.Damaged(text, failure, remedies);
       case StorageException.Failed _ -> new Unreachable(text, failure, remedies);
     };
   }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /// @param metadata metadata usage, or null if it has no metadata space
 /// @param unitBytes the allocation unit: an extent, a chunk or a data block
 /// @param sequence increases with every metadata change; a plan is valid only for the sequence at
-///     which it was created
+///   which it was created
 /// @param autoExtend the system's own auto-extend rule, or null
 /// @param layout the layout of its data in its volume group
 /// @param options how a thin pool treats discards and writes; null for a volume group
 /// @param usable the space in bytes of client data if `data` includes replicas and reserves;
-///     otherwise null
+///   otherwise null
 public record Pool(
     String uuid,
     String name,

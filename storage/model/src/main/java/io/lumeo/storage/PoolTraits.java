@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param term the system's term for such a pool, for display only: `volume group`
 /// @param thin whether space is allocated on write, so that the pool can be over-provisioned and
-///     fill up; otherwise it is allocated when a volume is created
+///   fill up; otherwise it is allocated when a volume is created
 /// @param foreignVolumes whether other tools also create volumes here
 /// @param metadataLimitBytes the maximum metadata size, or null if there is no known limit
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
@@ -83,7 +83,8 @@ public record PoolTraits(
   /// default; the driver rejects it later.
   public int replicasFor(Map<String, String> options) {
     return replicasOption()
-        .map(it -> it.choices().contains(it.valueIn(options)) ? it.valueIn(options) : it.defaultValue())
+        .map(it ->
+            it.choices().contains(it.valueIn(options)) ? it.valueIn(options) : it.defaultValue())
         .map(Integer::parseInt)
         .orElse(1);
   }

@@ -26,8 +26,9 @@ public interface StorageDriver {
     return false;
   }
 
-  /// Whether these options certainly refer to the [locally configured system][#isConfiguredLocally], which
-  /// is then not listed separately. Must be as cheap as reading a file.
+  /// Whether these options certainly refer to the [locally configured
+  /// system][#isConfiguredLocally], which is then not listed separately. Must be as cheap as
+  /// reading a file.
   default boolean matchesLocalSystem(Map<String, String> options) {
     return true;
   }

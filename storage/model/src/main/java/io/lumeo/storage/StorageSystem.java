@@ -3,16 +3,16 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The pools and volumes behind one driver: a Lumeo pool, a host's LVM, a LumeoFS or Ceph cluster,
-/// or any system that a [StorageDriver] opens. Callers check [capabilities][StorageCapability], never the
-/// kind of system.
+/// or any system that a [StorageDriver] opens. Callers check [capabilities][StorageCapability],
+/// never the kind of system.
 ///
 /// Implementations are thread-safe; changes to one pool are serialized.
 public interface StorageSystem {
@@ -59,7 +59,8 @@ public interface StorageSystem {
   ///
   /// @param advisors creates the advisor for the checked inventory
   /// @throws StorageSystemException if the system cannot be queried
-  default HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  default HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     return new HealthCheckResult(inventory(), List.of());
   }
 
@@ -139,8 +140,10 @@ public interface StorageSystem {
   ///
   /// @param snapshot its UUID
   /// @param base the other snapshot's UUID, or null to compare with an empty volume
-  /// @throws StorageSystemException.Unsupported if the system cannot compute it, as for a classic snapshot
-  default SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+  /// @throws StorageSystemException.Unsupported if the system cannot compute it, as for a classic
+  ///   snapshot
+  default SnapshotDelta delta(String snapshot, @Nullable String base)
+      throws StorageSystemException {
     throw new StorageSystemException.Unsupported(
         "%s cannot list the changes between snapshots".formatted(name()));
   }
@@ -251,14 +254,16 @@ public interface StorageSystem {
   ///
   /// @throws StorageSystemException.Refused if a step is irreversible; nothing is rolled back
   /// @throws StorageSystemException.Unsupported if the system can only finish plans
-  default PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  default PlanOutcome undo(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     throw new StorageSystemException.Unsupported(
         "%s cannot roll back plans; finish plan %s instead".formatted(name(), plan.plan().id()));
   }
 
   /// Inspects a snapshot through a private, temporary clone or read-only view.
   ///
-  /// @throws StorageSystemException if the inspection cannot be run; failed checks are reported in the
-  ///     result
-  InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException;
+  /// @throws StorageSystemException if the inspection cannot be run; failed checks are reported in
+  ///   the result
+  InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException;
 }

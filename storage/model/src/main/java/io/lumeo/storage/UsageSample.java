@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param uuid the UUID of the pool or volume
 /// @param data a pool's data blocks, a thin volume's mapped bytes or a classic snapshot's store;
-///     null if not reported
+///   null if not reported
 /// @param metadata a pool's metadata usage; null if there is no metadata
 public record UsageSample(
     String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {}

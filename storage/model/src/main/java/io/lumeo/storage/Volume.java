@@ -3,8 +3,8 @@ package io.lumeo.storage;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// @param pool the UUID of its thin pool, or else of its volume group; see also [#dataPool]
 /// @param path its device path, or null if it currently has none
 /// @param data a thin volume's mapped bytes, or a classic snapshot's store usage; null if not
-///     reported
+///   reported
 /// @param origin the UUID of the source of a snapshot or clone, if still known; **not** stable: a
-///     merge can clear it
+///   merge can clear it
 /// @param createdAt its creation time; null if not reported
 /// @param fileSystem null if none was found or the volume was not probed
 /// @param layout its layout in its volume group
@@ -49,13 +49,13 @@ public record Volume(
   /// The optional attributes of a volume; each is null if absent.
   ///
   /// @param address the address for clients: an NBD URI while it is served, an
-  ///     [io.lumeo.storage.naming.RbdAddress], or a device path
+  ///   [io.lumeo.storage.naming.RbdAddress], or a device path
   /// @param quotaBytes the maximum pool space that it may use
   /// @param externalOrigin the file or device that backs its unwritten ranges
   /// @param exclusiveBytes the space that deleting it alone would free, if its system tracks that
   /// @param dataPool the UUID of the pool that stores its data, if that is not its own pool
   /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
-  ///     clock; meaningless for copies
+  ///   clock; meaningless for copies
   /// @param alias the name that it is stored under, if that differs; see [SnapshotAliasMapper]
   public record Attributes(
       @Nullable String address,
@@ -197,7 +197,9 @@ public record Volume(
     return resolved.equals(name)
         ? this
         : JsonRecordMapper.with(
-            this, Map.of("name", resolved, "attributes", JsonRecordMapper.with(attributes, "alias", name)));
+            this,
+            Map.of(
+                "name", resolved, "attributes", JsonRecordMapper.with(attributes, "alias", name)));
   }
 
   public VolumeRef ref() {

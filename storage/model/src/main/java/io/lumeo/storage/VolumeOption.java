@@ -30,7 +30,8 @@ public record VolumeOption(
 
   /// Validates values against the known options.
   ///
-  /// @throws StorageSystemException.InvalidArgument if an option is unknown or a value is not allowed
+  /// @throws StorageSystemException.InvalidArgument if an option is unknown or a value is not
+  ///   allowed
   public static void check(List<VolumeOption> known, Map<String, String> given)
       throws StorageSystemException.InvalidArgument {
     for (var entry : given.entrySet()) {
@@ -61,7 +62,8 @@ public record VolumeOption(
     }
   }
 
-  private static StorageSystemException.InvalidArgument unknown(String name, List<VolumeOption> known) {
+  private static StorageSystemException.InvalidArgument unknown(
+      String name, List<VolumeOption> known) {
     var shown = HumanFormat.sanitize(name);
     var names = String.join(", ", known.stream().map(VolumeOption::name).toList());
     return new StorageSystemException.InvalidArgument(

@@ -29,7 +29,9 @@ class ForwardingStorageSystemTest {
     for (var method : StorageSystem.class.getMethods()) {
       method.invoke(
           before,
-          Stream.of(method.getParameterTypes()).map(ForwardingStorageSystemTest::defaultValue).toArray());
+          Stream.of(method.getParameterTypes())
+              .map(ForwardingStorageSystemTest::defaultValue)
+              .toArray());
       assertThat(asked).containsExactly(method);
       asked.clear();
     }

@@ -7,8 +7,8 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.PoolTraits.SpaceSharing;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionReport.Verdict;
-import io.lumeo.storage.health.RemedyAdvisorTest;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyAdvisorTest;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -148,7 +148,9 @@ public class InventoryTest {
     assertThat(INVENTORY.dataPool("pool0")).contains(THIN_POOL);
     assertThat(INVENTORY.volumesStoredIn(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
     assertThat(INVENTORY.volumesStoredIn(GROUP)).isEmpty();
-    var names = JsonRecordMapper.with(GROUP, "traits", JsonRecordMapper.with(GROUP.traits(), "dataPool", "p-1"));
+    var names =
+        JsonRecordMapper.with(
+            GROUP, "traits", JsonRecordMapper.with(GROUP.traits(), "dataPool", "p-1"));
     assertThat(JsonRecordMapper.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
         .contains(THIN_POOL);
   }
@@ -157,7 +159,8 @@ public class InventoryTest {
   void snapshotsAreNamedByTheTimeInUtc() {
     var now = Instant.parse("2026-03-01T12:00:05Z");
     assertThat(INVENTORY.snapshotName(VOLUME, now)).isEqualTo("web-20260301T120005Z");
-    assertThat(INVENTORY.safetySnapshotName(VOLUME, now)).isEqualTo("web-before-restore-20260301T120005Z");
+    assertThat(INVENTORY.safetySnapshotName(VOLUME, now))
+        .isEqualTo("web-before-restore-20260301T120005Z");
   }
 
   @Test

@@ -3,12 +3,12 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,7 +88,8 @@ class ModelValueTypesTest {
     assertThat(new UnfinishedPlan(busy, Instant.EPOCH, 0))
         .isNotEqualTo(new UnfinishedPlan(busy, Instant.EPOCH, 1));
     assertThat(new PlanOutcome("1", PlanOutcome.Result.DONE, List.of("v"), List.of(), List.of()))
-        .isNotEqualTo(new PlanOutcome("1", PlanOutcome.Result.UNDONE, List.of("v"), List.of(), List.of()));
+        .isNotEqualTo(
+            new PlanOutcome("1", PlanOutcome.Result.UNDONE, List.of("v"), List.of(), List.of()));
     assertThat(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()))
         .isEqualTo(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()));
     assertThat(new InspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")))

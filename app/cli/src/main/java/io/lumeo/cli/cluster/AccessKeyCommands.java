@@ -1,9 +1,9 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKeyView;
@@ -41,9 +41,7 @@ public final class AccessKeyCommands {
   /// The entry of the group.
   public static SubcommandDefinition entry(CliSession session) {
     return new SubcommandDefinition(
-        "access-key",
-        "Manage a cluster's S3 access keys.",
-        () -> new AccessKeyCommands(session));
+        "access-key", "Manage a cluster's S3 access keys.", () -> new AccessKeyCommands(session));
   }
 
   @Command(
@@ -64,7 +62,8 @@ public final class AccessKeyCommands {
       @Option(
               names = "--for",
               paramLabel = "BUCKET[/PREFIX]",
-              description = "Restrict the key to this bucket or prefix; repeatable (default: all buckets).")
+              description =
+                  "Restrict the key to this bucket or prefix; repeatable (default: all buckets).")
           @Nullable List<String> only,
       @Option(
               names = "--valid-for",
@@ -103,9 +102,7 @@ public final class AccessKeyCommands {
     printer(options).done("key '%s' confirmed".formatted(key.name()), key);
   }
 
-  @Command(
-      name = "revoke",
-      description = "Revoke a key and its presigned URLs on all gateways.")
+  @Command(name = "revoke", description = "Revoke a key and its presigned URLs on all gateways.")
   void revoke(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "KEY", description = "Key name or ID.") String name,

@@ -1,15 +1,15 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.CliSession;
-import io.lumeo.cli.SubcommandDefinition;
-import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -38,9 +38,7 @@ public final class ClusterCommands {
   public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
         new SubcommandDefinition(
-            "cluster",
-            "Run and manage a LumeoFS cluster.",
-            () -> new ClusterCommands(session)));
+            "cluster", "Run and manage a LumeoFS cluster.", () -> new ClusterCommands(session)));
   }
 
   /// The roles that a token can be for.
@@ -65,8 +63,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "status",
-      description =
-          "Show cluster health, capacity, nodes and repair progress.")
+      description = "Show cluster health, capacity, nodes and repair progress.")
   void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = cluster(options).status();
     var printer = printer(options);
@@ -171,9 +168,7 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(
-      name = "decommission",
-      description = "Move all replicas off a datanode.")
+  @Command(name = "decommission", description = "Move all replicas off a datanode.")
   void decommission(
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
@@ -227,7 +222,10 @@ public final class ClusterCommands {
       })
   int scrub(
       @Mixin WaitOptions options,
-      @Parameters(paramLabel = "NODE", arity = "0..*", description = "Datanodes to scrub (default: all).")
+      @Parameters(
+              paramLabel = "NODE",
+              arity = "0..*",
+              description = "Datanodes to scrub (default: all).")
           @Nullable List<String> nodes,
       @Option(names = "--stop", description = "Stop running scrubs.") boolean stop)
       throws StorageSystemException, IOException {
@@ -235,9 +233,7 @@ public final class ClusterCommands {
         .scrub(nodes == null ? List.of() : nodes, stop ? ScrubAction.STOP : ScrubAction.START);
   }
 
-  @Command(
-      name = "scan",
-      description = "Recalculate the space usage of all volumes now.")
+  @Command(name = "scan", description = "Recalculate the space usage of all volumes now.")
   void scan(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var space = cluster(options).scan().space();
     printer(options).done(ClusterStatusFormatter.space(space), space);
@@ -279,16 +275,13 @@ public final class ClusterCommands {
 
   @Command(
       name = "add-master",
-      description =
-          "Add a running master to the Raft group (automatic with a join token).")
+      description = "Add a running master to the Raft group (automatic with a join token).")
   void addMaster(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "NODE", description = "Node name.") String node,
       @Parameters(paramLabel = "ADDRESS", description = "HOST:PORT for client requests.")
           String address,
-      @Parameters(
-              paramLabel = "RAFT_ADDRESS",
-              description = "HOST:PORT for Raft traffic.")
+      @Parameters(paramLabel = "RAFT_ADDRESS", description = "HOST:PORT for Raft traffic.")
           String raftAddress)
       throws StorageSystemException, IOException {
     var cluster = cluster(options);
@@ -324,12 +317,9 @@ public final class ClusterCommands {
       })
   void revoke(
       @Mixin ClusterOptions options,
-      @Parameters(
-              paramLabel = "ROLE",
-              description = "Role: admin, datanode, gateway or master.")
+      @Parameters(paramLabel = "ROLE", description = "Role: admin, datanode, gateway or master.")
           Role role,
-      @Parameters(paramLabel = "NAME", description = "Administrator or node name.")
-          String name,
+      @Parameters(paramLabel = "NAME", description = "Administrator or node name.") String name,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
@@ -399,11 +389,14 @@ public final class ClusterCommands {
     }
     var printer = printer(options);
     var report =
-        new ClusterProgressPoller(options, printer).until(() -> cluster.restore(excluded), RestoreReportFormatter::remaining);
+        new ClusterProgressPoller(options, printer)
+            .until(() -> cluster.restore(excluded), RestoreReportFormatter::remaining);
     printer.document(report, () -> RestoreReportFormatter.print(report, printer));
   }
 
-  @Command(name = "adopt", description = "Create a volume from orphan extents after a metadata restore.")
+  @Command(
+      name = "adopt",
+      description = "Create a volume from orphan extents after a metadata restore.")
   void adopt(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
@@ -413,8 +406,7 @@ public final class ClusterCommands {
       @Option(
               names = "--over",
               paramLabel = "SNAPSHOT",
-              description =
-                  "Snapshot that supplies the unwritten ranges (default: zeroes).")
+              description = "Snapshot that supplies the unwritten ranges (default: zeroes).")
           @Nullable StorageAddress over)
       throws StorageSystemException, IOException {
     var named = over == null || over.system().isEmpty() ? volume : over;
@@ -479,8 +471,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "discard",
-      description =
-          "Delete orphan extents, or all extents of a stale datanode.")
+      description = "Delete orphan extents, or all extents of a stale datanode.")
   void discard(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
@@ -493,7 +484,8 @@ public final class ClusterCommands {
     printer(options).done(orphanId + " is discarded", recovery(options, yes).discard(orphanId));
   }
 
-  private NodeMaintenanceRunner changes(WaitOptions options) throws StorageSystemException, IOException {
+  private NodeMaintenanceRunner changes(WaitOptions options)
+      throws StorageSystemException, IOException {
     return new NodeMaintenanceRunner(cluster(options), options, printer(options));
   }
 
@@ -501,7 +493,8 @@ public final class ClusterCommands {
     return session.printer(options);
   }
 
-  private ClusterService cluster(ClusterOptions options) throws StorageSystemException, IOException {
+  private ClusterService cluster(ClusterOptions options)
+      throws StorageSystemException, IOException {
     return new ClusterService(options.cluster(session, false));
   }
 

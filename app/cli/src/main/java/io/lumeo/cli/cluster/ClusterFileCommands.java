@@ -1,11 +1,11 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.service.cluster.FileInfoFormatter;
 import io.lumeo.service.cluster.ClusterFileService;
+import io.lumeo.service.cluster.FileInfoFormatter;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +68,10 @@ public final class ClusterFileCommands {
                   "Destination path or directory; end a new directory with / (default: the"
                       + " file's name).")
           String target,
-      @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to store with the file.")
+      @Option(
+              names = "--meta",
+              paramLabel = "KEY=VALUE",
+              description = "Metadata to store with the file.")
           @Nullable Map<String, String> metadata,
       @Option(
               names = "--resumable",
@@ -84,10 +87,7 @@ public final class ClusterFileCommands {
     session.printer(options).done(Long.toString(file.id()), file);
   }
 
-  @Command(
-      name = "download",
-      description =
-          "Download a file and verify its checksums.")
+  @Command(name = "download", description = "Download a file and verify its checksums.")
   void download(
       @Mixin ClusterOptions options,
       @Parameters(index = "0", paramLabel = "FILE", description = FILE) String name,
@@ -129,7 +129,9 @@ public final class ClusterFileCommands {
   void delete(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name,
-      @Option(names = "--now", description = "Delete permanently: one version by ID, or all versions of a path.")
+      @Option(
+              names = "--now",
+              description = "Delete permanently: one version by ID, or all versions of a path.")
           boolean now,
       @Option(
               names = {"-r", "--recursive"},
@@ -197,7 +199,10 @@ public final class ClusterFileCommands {
       })
   void mount(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "DIR", description = "Mount point: an empty local directory.")
+      @Parameters(
+              index = "0",
+              paramLabel = "DIR",
+              description = "Mount point: an empty local directory.")
           Path directory,
       @Parameters(
               index = "1",
@@ -206,8 +211,7 @@ public final class ClusterFileCommands {
               defaultValue = "",
               description = "Cluster directory to mount (default: the root).")
           String shown,
-      @Option(names = "--read-only", description = "Mount read-only.")
-          boolean readOnly)
+      @Option(names = "--read-only", description = "Mount read-only.") boolean readOnly)
       throws StorageSystemException, IOException {
     files(options, false)
         .mount(
@@ -216,7 +220,9 @@ public final class ClusterFileCommands {
             readOnly,
             prefix -> {
               var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, directory);
-              session.printer(options).done(sentence, new MountResult(prefix, directory.toString()));
+              session
+                  .printer(options)
+                  .done(sentence, new MountResult(prefix, directory.toString()));
             });
   }
 
@@ -246,9 +252,7 @@ public final class ClusterFileCommands {
     print(options, files(options, yes).rule(options.request()));
   }
 
-  @Command(
-      name = "gc",
-      description = "Reclaim the space of deleted files now.")
+  @Command(name = "gc", description = "Reclaim the space of deleted files now.")
   void gc(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var totals = files(options, false).collectGarbage();
     session.printer(options).done(ClusterFileFormatter.segments(totals), totals);

@@ -1,16 +1,16 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cluster.files.FileDefect;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.cluster.FileInfoFormatter;
-import io.lumeo.service.cluster.FileListRequest.FileListRow;
 import io.lumeo.service.cluster.ClusterFileService.FileStoreStatus;
 import io.lumeo.service.cluster.ClusterFileService.FileVerificationResult;
+import io.lumeo.service.cluster.FileInfoFormatter;
+import io.lumeo.service.cluster.FileListRequest.FileListRow;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
@@ -31,7 +31,8 @@ final class ClusterFileFormatter {
                       : row.modifiedAt().truncatedTo(ChronoUnit.SECONDS)),
           Column.text("PATH", FileListRow::path),
           Column.text("ETAG", FileListRow::etag).ifWide(),
-          Column.<FileListRow>text("METADATA", row -> row.metadata().isEmpty() ? null : row.metadata())
+          Column.<FileListRow>text(
+                  "METADATA", row -> row.metadata().isEmpty() ? null : row.metadata())
               .ifWide());
 
   static final List<Column<DirectoryRule>> RULES =
@@ -47,7 +48,8 @@ final class ClusterFileFormatter {
           Column.number("BYTES", FileDefect::lengthBytes),
           Column.number("SEGMENT", FileDefect::segment),
           Column.text("DATANODE", FileDefect::node),
-          Column.text("PROBLEM", defect -> (defect.damaged() ? "damaged: " : "") + defect.problem()));
+          Column.text(
+              "PROBLEM", defect -> (defect.damaged() ? "damaged: " : "") + defect.problem()));
 
   private ClusterFileFormatter() {}
 
@@ -97,7 +99,8 @@ final class ClusterFileFormatter {
                 + " cluster status' shows the progress.");
       }
       if (verified.unrepaired().isEmpty()
-          && verified.rewritten().size() < verified.flaws().stream().filter(FileDefect::silent).count()) {
+          && verified.rewritten().size()
+              < verified.flaws().stream().filter(FileDefect::silent).count()) {
         printer.line("Some bytes are still wrong; upload the file again.");
       }
     }

@@ -37,7 +37,8 @@ class ClusterOptions extends HostOptions {
     return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 
-  SelectedCluster cluster(CliSession session, boolean yes) throws StorageSystemException, IOException {
+  SelectedCluster cluster(CliSession session, boolean yes)
+      throws StorageSystemException, IOException {
     return SelectedCluster.of(session.context(this, yes), credentials);
   }
 

@@ -27,7 +27,8 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
   /// @param left describes the remaining work; empty when there is none
   /// @throws StorageSystemException.TimedOut after `--timeout`
   <T> T until(Probe<T> probe, Function<T, Optional<String>> left) throws StorageSystemException {
-    var window = new RetryWindow(Objects.requireNonNullElse(options.timeout, NO_TIMEOUT), POLL_INTERVAL);
+    var window =
+        new RetryWindow(Objects.requireNonNullElse(options.timeout, NO_TIMEOUT), POLL_INTERVAL);
     var lastLine = "";
     while (true) {
       var seen = probe.poll();
@@ -40,7 +41,8 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
         printer.done(ResultPrinter.oneLine(lastLine), lastLine);
       }
       if (!window.awaitNextAttempt()) {
-        throw new StorageSystemException.TimedOut("timed out; the operation continues: " + line.get());
+        throw new StorageSystemException.TimedOut(
+            "timed out; the operation continues: " + line.get());
       }
     }
   }
@@ -54,7 +56,8 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
     var copies = cluster.healing().copies();
     if (!copies.isEmpty()) {
       long left = copies.stream().mapToLong(ClusterStatus.CopyProgress::remainingBytes).sum();
-      text.append("; copying %d, %s to go".formatted(copies.size(), HumanFormat.approximateBytes(left)));
+      text.append(
+          "; copying %d, %s to go".formatted(copies.size(), HumanFormat.approximateBytes(left)));
     }
     cluster
         .healing()

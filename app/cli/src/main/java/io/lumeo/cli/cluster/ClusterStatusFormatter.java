@@ -32,7 +32,8 @@ final class ClusterStatusFormatter {
           Column.<NodeView>text("HOST", NodeView::host).ifWide(),
           Column.number("SIZE", node -> size(node, ClusterStatus.SpaceUsage::validBytes)),
           Column.number("ALLOCATED", ClusterStatusFormatter::allocated),
-          Column.<NodeView>number("ON DISK", node -> size(node, ClusterStatus.SpaceUsage::usedBytes))
+          Column.<NodeView>number(
+                  "ON DISK", node -> size(node, ClusterStatus.SpaceUsage::usedBytes))
               .ifWide(),
           Column.number("EXTENTS", NodeView::extents),
           Column.number("VOLUMES", NodeView::volumes),
@@ -83,7 +84,8 @@ final class ClusterStatusFormatter {
     printer.table(cluster.nodes(), NODES);
     if (!cluster.problems().isEmpty()) {
       printer.line("");
-      printer.steps("Action required:", cluster.problems().stream().map(ProblemView::message).toList());
+      printer.steps(
+          "Action required:", cluster.problems().stream().map(ProblemView::message).toList());
     }
     if (!cluster.notes().isEmpty()) {
       printer.line("");
@@ -128,10 +130,12 @@ final class ClusterStatusFormatter {
 
   static String space(ClusterStatus.SpaceUsage space) {
     return "%s of %s allocated"
-            .formatted(HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
+            .formatted(
+                HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
         + unlessZero(space.promisedBytes(), ", %s pending")
         + ", %s on disk, %s reserved for repair"
-            .formatted(HumanFormat.bytes(space.usedBytes()), HumanFormat.bytes(space.reserveBytes()))
+            .formatted(
+                HumanFormat.bytes(space.usedBytes()), HumanFormat.bytes(space.reserveBytes()))
         + unlessZero(space.failedBytes(), ", %s failed");
   }
 
@@ -156,7 +160,9 @@ final class ClusterStatusFormatter {
     var mode = node.mode();
     return JsonRecordMapper.enumName(node.state())
         + (node.leader() ? ", leader" : "")
-        + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + JsonRecordMapper.enumName(mode))
+        + (mode == null || mode == NodeMode.IN_SERVICE
+            ? ""
+            : ", " + JsonRecordMapper.enumName(mode))
         + (node.asyncWal() ? ", async WAL" : "")
         + (node.disks().stream().anyMatch(disk -> disk.failure() != null && !disk.isOutOfSpace())
             ? ", disk failed"
@@ -164,7 +170,8 @@ final class ClusterStatusFormatter {
         + (node.disks().stream().anyMatch(disk -> disk.isOutOfSpace()) ? ", file system full" : "");
   }
 
-  private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.SpaceUsage> figure) {
+  private static @Nullable String size(
+      NodeView node, ToLongFunction<ClusterStatus.SpaceUsage> figure) {
     var space = node.space();
     return space == null ? null : HumanFormat.bytes(figure.applyAsLong(space));
   }

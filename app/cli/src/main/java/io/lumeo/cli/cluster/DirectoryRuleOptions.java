@@ -1,7 +1,7 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.DurationConverter;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
 import io.lumeo.service.cluster.DirectoryRuleRequest;
@@ -21,7 +21,9 @@ final class DirectoryRuleOptions extends ClusterOptions {
     }
   }
 
-  @Parameters(paramLabel = "DIRECTORY", description = "Directory with a trailing slash, such as logs/; / for all files.")
+  @Parameters(
+      paramLabel = "DIRECTORY",
+      description = "Directory with a trailing slash, such as logs/; / for all files.")
   String directory = "";
 
   @Option(
@@ -71,6 +73,7 @@ final class DirectoryRuleOptions extends ClusterOptions {
         directory,
         anyPrefix,
         remove,
-        new DirectoryRuleUpdate(keepVersions, keepTrash, replicas, erasureCoding, erasureCodingAfter, minBytes));
+        new DirectoryRuleUpdate(
+            keepVersions, keepTrash, replicas, erasureCoding, erasureCodingAfter, minBytes));
   }
 }

@@ -58,7 +58,8 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
       throws StorageSystemException {
     Function<NodePoll, Optional<String>> line =
         poll ->
-            remaining.apply(poll.status(), poll.node())
+            remaining
+                .apply(poll.status(), poll.node())
                 .map(text -> text + ClusterProgressPoller.activity(poll.status()));
     var last =
         new ClusterProgressPoller(options, printer)
@@ -81,7 +82,8 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
                 : Optional.empty();
     var last = new ClusterProgressPoller(options, printer).until(cluster::status, remaining);
     printer.done(
-        remaining.apply(last)
+        remaining
+            .apply(last)
             .orElse(running ? "the datanodes are balanced" : "the rebalance is stopped"),
         last);
   }
@@ -111,7 +113,9 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
     for (var node : nodes) {
       cluster.scrub(node, action);
     }
-    var scrubs = new ClusterProgressPoller(options, printer).until(() -> scrubs(nodes), NodeMaintenanceRunner::running);
+    var scrubs =
+        new ClusterProgressPoller(options, printer)
+            .until(() -> scrubs(nodes), NodeMaintenanceRunner::running);
     printer.list(scrubs, ClusterStatusFormatter.SCRUBS);
     if (scrubs.stream().anyMatch(scrub -> scrub.damagedBlocks() > 0)) {
       return ExitCode.DAMAGED.code();
@@ -130,7 +134,8 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
 
   private List<String> liveDatanodes() throws StorageSystemException {
     return cluster.status().nodes().stream()
-        .filter(node -> node.role() == PeerIdentity.Role.DATANODE && node.state() != NodeView.State.DOWN)
+        .filter(node ->
+            node.role() == PeerIdentity.Role.DATANODE && node.state() != NodeView.State.DOWN)
         .map(NodeView::name)
         .toList();
   }

@@ -34,7 +34,8 @@ final class RestoreReportFormatter {
     }
     return Optional.of(
         report.waitReasons().isEmpty()
-            ? "%d datanodes have reported their replicas".formatted(report.reportedDatanodes().size())
+            ? "%d datanodes have reported their replicas"
+                .formatted(report.reportedDatanodes().size())
             : "waiting: " + String.join("; ", report.waitReasons()));
   }
 
@@ -59,10 +60,13 @@ final class RestoreReportFormatter {
           "segments kept because they may contain files newer than the backup: "
               + String.join(" ", report.heldSegments()));
     }
-    report.missingFiles().forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
+    report
+        .missingFiles()
+        .forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
     if (!report.orphans().isEmpty()) {
       printer.table(report.orphans(), ORPHANS);
-      printer.line("orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+      printer.line(
+          "orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
     }
     if (!report.heldSegments().isEmpty() || !report.orphans().isEmpty()) {
       printer.line("'lumeo cluster recover-files' recovers the files that were uploaded or moved");
@@ -70,13 +74,13 @@ final class RestoreReportFormatter {
     for (var node : report.staleDatanodes()) {
       printer.line(
           ("%s missed the restore and is excluded; restore again, or wipe it with 'lumeo"
-              + " cluster discard'")
+                  + " cluster discard'")
               .formatted(node));
     }
     if (!report.suspendedKeys().isEmpty()) {
       printer.line(
           ("%d S3 access keys are suspended because they may have been revoked after the"
-              + " backup; see 'lumeo access-key list', and confirm or revoke each")
+                  + " backup; see 'lumeo access-key list', and confirm or revoke each")
               .formatted(report.suspendedKeys().size()));
     }
   }

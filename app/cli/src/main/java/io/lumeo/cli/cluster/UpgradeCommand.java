@@ -1,13 +1,13 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.service.cluster.NodeRestartCommand;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -72,7 +72,8 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws StorageSystemException, IOException {
     if (!timeout.isPositive()) {
-      throw new StorageSystemException.InvalidArgument("--timeout must be positive, for example 10m");
+      throw new StorageSystemException.InvalidArgument(
+          "--timeout must be positive, for example 10m");
     }
     var printer = session.printer(options);
     var cluster =
@@ -81,7 +82,10 @@ public final class UpgradeCommand implements Callable<Integer> {
             options.credentials);
     var restart =
         new NodeRestartCommand(
-            restartCommand.isEmpty() ? List.of(NodeRestartCommand.DEFAULT.split(" ")) : restartCommand, timeout);
+            restartCommand.isEmpty()
+                ? List.of(NodeRestartCommand.DEFAULT.split(" "))
+                : restartCommand,
+            timeout);
     var upgrade = new ClusterService(cluster).upgrade(restart, all, this::printProgress);
     var result = new UpgradeResult(upgrade.version(), upgrade.steps(), dryRun);
     if (!upgrade.steps().isEmpty() && dryRun) {

@@ -31,7 +31,10 @@ record LvmCliSession(CliSession session) {
 
   /// Returns the exit code.
   <S> int run(
-      ChangeOptions options, StorageAddress address, Function<ServiceContext, S> service, ServiceCall<S> call)
+      ChangeOptions options,
+      StorageAddress address,
+      Function<ServiceContext, S> service,
+      ServiceCall<S> call)
       throws StorageSystemException, IOException {
     boolean isLocal = address.system().isEmpty() && !options.selector().selectsSystem();
     var resolved = isLocal ? new StorageAddress("local", address.path()) : address;

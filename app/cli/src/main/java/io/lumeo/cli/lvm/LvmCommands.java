@@ -13,9 +13,7 @@ public final class LvmCommands {
   /// Its entry. Where no system is named it means this host's LVM, also in a pool's directory.
   public static SubcommandDefinition entry(CliSession session) {
     return new SubcommandDefinition(
-        "lvm",
-        "Manage LVM activation, volume groups and thin pools.",
-        () -> lvm(session));
+        "lvm", "Manage LVM activation, volume groups and thin pools.", () -> lvm(session));
   }
 
   private static CommandSpec lvm(CliSession session) {

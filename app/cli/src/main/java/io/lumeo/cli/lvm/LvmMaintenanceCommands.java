@@ -28,7 +28,8 @@ final class LvmMaintenanceCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
       throws StorageSystemException, IOException {
-    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.BACKUP));
+    return session.onGroup(
+        options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.BACKUP));
   }
 
   @Command(
@@ -47,10 +48,13 @@ final class LvmMaintenanceCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
       throws StorageSystemException, IOException {
-    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.RESIZE));
+    return session.onGroup(
+        options, name, (groups, at) -> groups.maintain(at, MaintenanceTask.RESIZE));
   }
 
-  @Command(name = "monitor", description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
+  @Command(
+      name = "monitor",
+      description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
   int monitor(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") StorageAddress name)

@@ -22,17 +22,12 @@ final class LvmSnapshotCommands {
     this.session = session;
   }
 
-  @Command(
-      name = "extend",
-      description = "Extend the copy-on-write store of a classic snapshot.")
+  @Command(name = "extend", description = "Extend the copy-on-write store of a classic snapshot.")
   int extend(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot: GROUP/NAME.")
           StorageAddress snapshot,
-      @Parameters(
-              paramLabel = "SIZE",
-              description = "New size, or +SIZE to add.")
-          SizeChange size)
+      @Parameters(paramLabel = "SIZE", description = "New size, or +SIZE to add.") SizeChange size)
       throws StorageSystemException, IOException {
     return session.run(
         options,

@@ -1,8 +1,8 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.DestructiveChangeOptions;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.pool.ThinPoolSpec;
 import io.lumeo.service.pool.VolumeGroupService;
@@ -54,10 +54,7 @@ final class LvmThinPoolCommands {
               paramLabel = "DEVICE",
               description = "A device for the metadata; may be repeated.")
           @Nullable List<String> metadataDevices,
-      @Option(
-              names = "--profile",
-              paramLabel = "NAME",
-              description = "LVM metadata profile.")
+      @Option(names = "--profile", paramLabel = "NAME", description = "LVM metadata profile.")
           @Nullable String profile,
       @Mixin TagOptions tags)
       throws StorageSystemException, IOException {

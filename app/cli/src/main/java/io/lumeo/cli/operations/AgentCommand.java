@@ -39,7 +39,8 @@ final class AgentCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     new DaemonService(
-            session.context(SystemSelector.of(null, configuration), new OutputOption(), false, false))
+            session.context(
+                SystemSelector.of(null, configuration), new OutputOption(), false, false))
         .runAgent(
             monitoring,
             file -> session.console().print("managing the hosts of %s%n".formatted(file)));

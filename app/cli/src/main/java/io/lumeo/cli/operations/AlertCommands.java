@@ -37,14 +37,10 @@ record AlertCommands(CliSession session) {
 
   @Command(
       name = "list",
-      description =
-          "List firing alerts that are not silenced, most severe first.")
+      description = "List firing alerts that are not silenced, most severe first.")
   void list(
       @Mixin ConfigurationOptions options,
-      @Parameters(
-              arity = "0..1",
-              paramLabel = "SYSTEM",
-              description = "Show only this system.")
+      @Parameters(arity = "0..1", paramLabel = "SYSTEM", description = "Show only this system.")
           @Nullable String system)
       throws StorageSystemException, IOException {
     var lines = new AlertService(session.context(options)).firing(system);
@@ -78,26 +74,27 @@ record AlertCommands(CliSession session) {
     var silenced =
         new AlertService(session.context(options)).silence(which.scope(), length, options.reason);
     var until = "silenced until " + silenced.until();
-    return session.finish(options, "silence alerts until " + silenced.until(), until, silenced.version());
+    return session.finish(
+        options, "silence alerts until " + silenced.until(), until, silenced.version());
   }
 
   @Command(
       name = "unsilence",
-      description = {
-        "Remove the silences with the same --on, --object and --rule."
-      })
-  int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which) throws IOException {
+      description = {"Remove the silences with the same --on, --object and --rule."})
+  int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which)
+      throws IOException {
     var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);
     var what = ended.count() == 1 ? "1 silence" : ended.count() + " silences";
     return session.finish(options, "end " + what, what + " ended", ended.version());
   }
 
-  @Command(
-      name = "test",
-      description = "Send a test notification.")
+  @Command(name = "test", description = "Send a test notification.")
   int test(
       @Mixin ConfigurationOptions options,
-      @Parameters(arity = "0..1", paramLabel = "CHANNEL", description = "Channel name (default: all).")
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "CHANNEL",
+              description = "Channel name (default: all).")
           @Nullable String channel)
       throws IOException {
     var tested = new AlertService(session.context(options)).test(channel);

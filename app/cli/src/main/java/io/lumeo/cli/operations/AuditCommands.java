@@ -19,9 +19,7 @@ import picocli.CommandLine.Mixin;
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
 record AuditCommands(CliSession session) {
 
-  @Command(
-      name = "list",
-      description = "List audit records, newest first.")
+  @Command(name = "list", description = "List audit records, newest first.")
   void list(@Mixin ConfigurationOptions options, @Mixin AuditFilterOptions filter)
       throws StorageSystemException, IOException {
     var found = new AuditService(session.context(options)).search(filter.filter());
@@ -56,7 +54,8 @@ record AuditCommands(CliSession session) {
     var end =
         intact.unwitnessed() == 0
             ? ""
-            : "; the last %d are not yet confirmed by the state database or the anchor".formatted(intact.unwitnessed());
+            : "; the last %d are not yet confirmed by the state database or the anchor"
+                .formatted(intact.unwitnessed());
     return "all %d records are intact%s".formatted(intact.records(), end)
         + withoutOutcome(intact.withoutOutcome());
   }

@@ -9,10 +9,16 @@ import picocli.CommandLine.Option;
 
 /// The options that say which audit records to list.
 final class AuditFilterOptions {
-  @Option(names = "--since", paramLabel = "TIME", description = "Show only this recent period, such as 12h or 7d.")
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      description = "Show only this recent period, such as 12h or 7d.")
   private @Nullable Duration since;
 
-  @Option(names = "--actor", paramLabel = "ACTOR", description = "Filter by actor, such as agent or policy:ID.")
+  @Option(
+      names = "--actor",
+      paramLabel = "ACTOR",
+      description = "Filter by actor, such as agent or policy:ID.")
   private @Nullable String actor;
 
   @Option(

@@ -23,23 +23,20 @@ record AutoExtendCommands(CliSession session) {
           Column.text("DECISION", GrowthExplanation::decision),
           Column.text("REASON", GrowthExplanation::reason));
 
-  @Command(
-      name = "explain",
-      description = "Explain the current decision of each auto-extend rule.")
+  @Command(name = "explain", description = "Explain the current decision of each auto-extend rule.")
   int explain(@Mixin HostOptions options) throws StorageSystemException, IOException {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
         .printer(options)
-        .list(growth.rows().stream().map(PolicyRunService.GrowthStatus::explanation).toList(), COLUMNS);
+        .list(
+            growth.rows().stream().map(PolicyRunService.GrowthStatus::explanation).toList(),
+            COLUMNS);
     return ExitCode.overall(growth);
   }
 
   @Command(
       name = "run",
-      description = {
-        "Apply the auto-extend rules now.",
-        "The agent does this after every poll."
-      })
+      description = {"Apply the auto-extend rules now.", "The agent does this after every poll."})
   int run(@Mixin ManualRunOptions options) throws IOException, InterruptedException {
     return session.print(options, new MaintenanceService(session.context(options)).grow());
   }

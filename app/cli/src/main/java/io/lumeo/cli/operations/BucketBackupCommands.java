@@ -105,7 +105,8 @@ final class BucketBackupCommands {
       var copy = bucket.verify(name);
       var manifest = copy.manifest();
       var message =
-          "%s verified: %s read".formatted(manifest.name(), HumanFormat.bytes(manifest.dataBytes()));
+          "%s verified: %s read"
+              .formatted(manifest.name(), HumanFormat.bytes(manifest.dataBytes()));
       output.to(session.console()).done(message, copy);
     }
   }
@@ -117,8 +118,7 @@ final class BucketBackupCommands {
           List<String> names,
       @Option(
               names = "--now",
-              description =
-                  "Delete permanently, and free the chunks that no other backup uses.")
+              description = "Delete permanently, and free the chunks that no other backup uses.")
           boolean now,
       @Mixin DeleteOptions options)
       throws StorageSystemException, IOException {
@@ -148,10 +148,10 @@ final class BucketBackupCommands {
 
   @Command(
       name = "prune",
-      description =
-          "Delete expired backups from the trash, and free unused chunks.")
+      description = "Delete expired backups from the trash, and free unused chunks.")
   int prune(
-      @Parameters(paramLabel = "URL", description = URL_HELP) String url, @Mixin DeleteOptions options)
+      @Parameters(paramLabel = "URL", description = URL_HELP) String url,
+      @Mixin DeleteOptions options)
       throws StorageSystemException, IOException {
     try (var bucket = BackupBucketService.open(session.context(options, options.yes), url)) {
       return printDeleted(options, bucket.name(), bucket.prune());
@@ -159,10 +159,12 @@ final class BucketBackupCommands {
   }
 
   private BackupBucketService open(String url, OutputOption output) throws StorageSystemException {
-    return BackupBucketService.open(session.context(SystemSelector.DEFAULT, output, false, false), url);
+    return BackupBucketService.open(
+        session.context(SystemSelector.DEFAULT, output, false, false), url);
   }
 
-  private int printDeleted(ModifyOptions options, String bucket, BackupBucketService.DeletedBackups deleted) {
+  private int printDeleted(
+      ModifyOptions options, String bucket, BackupBucketService.DeletedBackups deleted) {
     var bytes = HumanFormat.bytes(deleted.freed().bytes());
     return session.finish(
         options,

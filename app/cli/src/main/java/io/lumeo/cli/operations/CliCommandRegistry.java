@@ -1,12 +1,12 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.MonitoringListener;
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.cluster.AccessKeyCommands;
-import io.lumeo.cli.cluster.ClusterFileCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
+import io.lumeo.cli.cluster.ClusterFileCommands;
 import io.lumeo.cli.cluster.UpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.NativePoolCommands;
@@ -43,7 +43,8 @@ public final class CliCommandRegistry {
         .toList();
   }
 
-  private static List<SubcommandDefinition> operations(CliSession session, MonitoringListener.Factory monitoring) {
+  private static List<SubcommandDefinition> operations(
+      CliSession session, MonitoringListener.Factory monitoring) {
     return List.of(
         new SubcommandDefinition(
             "doctor",
@@ -62,15 +63,15 @@ public final class CliCommandRegistry {
             "Validate, apply and roll back the configuration.",
             () -> new ConfigurationCommands(session)),
         new SubcommandDefinition(
-            "policy",
-            "Schedule snapshots and their retention.",
-            () -> new PolicyCommands(session)),
+            "policy", "Schedule snapshots and their retention.", () -> new PolicyCommands(session)),
         new SubcommandDefinition(
             "retention",
             "Explain which snapshots are kept, and why.",
             () -> new RetentionCommands(session)),
         new SubcommandDefinition(
-            "grow", "Explain and run the auto-extend rules.", () -> new AutoExtendCommands(session)),
+            "grow",
+            "Explain and run the auto-extend rules.",
+            () -> new AutoExtendCommands(session)),
         new SubcommandDefinition(
             "trim",
             "Run the configured trims to return unused space to pools.",
@@ -111,7 +112,8 @@ public final class CliCommandRegistry {
             "snapshot prune",
             "Delete the snapshots that retention no longer keeps.",
             () -> new SnapshotPruneCommand(session)),
-        new SubcommandDefinition("snapshot release", "Release a hold.", () -> new SnapshotHoldCommand(session, false)),
+        new SubcommandDefinition(
+            "snapshot release", "Release a hold.", () -> new SnapshotHoldCommand(session, false)),
         new SubcommandDefinition(
             "alerts",
             "List and silence alerts, and test notification channels.",
@@ -133,8 +135,6 @@ public final class CliCommandRegistry {
             "Back up and restore Lumeo's state database.",
             () -> new StateBackupCommands(session)),
         new SubcommandDefinition(
-            "audit",
-            "Search and verify the audit log.",
-            () -> new AuditCommands(session)));
+            "audit", "Search and verify the audit log.", () -> new AuditCommands(session)));
   }
 }

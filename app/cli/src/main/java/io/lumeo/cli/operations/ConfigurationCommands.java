@@ -42,19 +42,16 @@ record ConfigurationCommands(CliSession session) {
           Column.text("KEY", ConfigError::path),
           Column.text("ERROR", ConfigError::message));
 
-  @Command(
-      name = "check",
-      description = "Validate the configuration and list all errors.")
+  @Command(name = "check", description = "Validate the configuration and list all errors.")
   void check(@Mixin ConfigurationOptions options) throws IOException {
     var printer = session.printer(options);
     var checked =
-        new StateService(session.context(options)).check(errors -> printer.list(errors, ERROR_COLUMNS));
+        new StateService(session.context(options))
+            .check(errors -> printer.list(errors, ERROR_COLUMNS));
     printer.done(checked.message(), checked);
   }
 
-  @Command(
-      name = "show",
-      description = "Print the configuration files, with secrets masked.")
+  @Command(name = "show", description = "Print the configuration files, with secrets masked.")
   void show(@Mixin ConfigurationOptions options) throws IOException {
     print(options, new ConfigurationService(session.context(options)).show());
   }
@@ -65,14 +62,14 @@ record ConfigurationCommands(CliSession session) {
   private void print(ConfigurationOptions options, String text) {
     session
         .printer(options)
-        .document(new TextOutput(text), () -> session.console().print(ResultPrinter.sanitize(text)));
+        .document(
+            new TextOutput(text), () -> session.console().print(ResultPrinter.sanitize(text)));
   }
 
   @Command(name = "schema", description = "Print the JSON Schema of the configuration.")
   void schema() {
     session.console().print(ConfigurationSchema.text());
   }
-
 
   @Command(
       name = "apply",
@@ -93,7 +90,6 @@ record ConfigurationCommands(CliSession session) {
     printer.done("version %d is active".formatted(active.get().number()), active.get());
     return ExitCode.OK.code();
   }
-
 
   @Command(name = "history", description = "List the applied versions.")
   void history(@Mixin ConfigurationOptions options) throws StorageSystemException, IOException {
@@ -126,7 +122,9 @@ record ConfigurationCommands(CliSession session) {
       })
   int rollBack(
       @Mixin ConfigEditOptions options,
-      @Parameters(paramLabel = "VERSION", description = "Version number, from 'lumeo config history'.")
+      @Parameters(
+              paramLabel = "VERSION",
+              description = "Version number, from 'lumeo config history'.")
           int number,
       @Option(
               names = {"-y", "--yes"},
@@ -137,7 +135,6 @@ record ConfigurationCommands(CliSession session) {
         new ConfigurationService(session.context(options, yes)).rollBack(number, options.reason);
     return report(options, active, "roll back to version " + number);
   }
-
 
   @Command(
       name = "import",

@@ -8,10 +8,10 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.reports.doctor.HealthCheckReport;
-import io.lumeo.reports.doctor.UsageGauge;
-import io.lumeo.reports.doctor.NagiosOutput;
 import io.lumeo.reports.doctor.HealthCheckFormatter;
+import io.lumeo.reports.doctor.HealthCheckReport;
+import io.lumeo.reports.doctor.NagiosOutput;
+import io.lumeo.reports.doctor.UsageGauge;
 import io.lumeo.service.monitoring.DoctorService;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.ChangeRemedyConverter;
@@ -49,9 +49,7 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Mixin private StorageSystemOptions options = new StorageSystemOptions();
 
-  @Option(
-      names = "--nagios",
-      description = "Print Nagios plug-in output with performance data.")
+  @Option(names = "--nagios", description = "Print Nagios plug-in output with performance data.")
   private boolean nagios;
 
   DoctorCommand(CliSession session) {
@@ -91,7 +89,9 @@ final class DoctorCommand implements Callable<Integer> {
       var arguments = new ArrayList<>(List.of("lumeo", "doctor", other));
       arguments.addAll(options.selector().hostArguments(""));
       lines.add(
-          arguments.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "not examined: ", "")));
+          arguments.stream()
+              .map(HumanFormat::shellQuote)
+              .collect(Collectors.joining(" ", "not examined: ", "")));
     }
     return lines;
   }

@@ -56,8 +56,7 @@ final class ForecastCommand implements Callable<Integer> {
 
   @Option(
       names = "--load",
-      description =
-          "Compare I/O load with the limits that 'lumeo tune layout' measured.")
+      description = "Compare I/O load with the limits that 'lumeo tune layout' measured.")
   private boolean load;
 
   @Option(

@@ -2,12 +2,12 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.forecast.UsageForecast;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
+import io.lumeo.service.monitoring.CapacityPlanRow;
 import io.lumeo.service.monitoring.ForecastRow;
 import io.lumeo.service.monitoring.LoadForecastRow;
-import io.lumeo.service.monitoring.CapacityPlanRow;
 import io.lumeo.service.monitoring.WhatIfRow;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,7 +22,8 @@ final class ForecastFormatter {
       List.of(
           Column.text("HOST", ForecastView::system),
           Column.text("OBJECT", ForecastView::object),
-          Column.text("FULL", view -> targetLabel(view) + (view.isAverted() ? " (auto-extends)" : "")),
+          Column.text(
+              "FULL", view -> targetLabel(view) + (view.isAverted() ? " (auto-extends)" : "")),
           Column.number("USED", view -> ByteSize.format(view.usedBytes())),
           Column.number("LIMIT", view -> ByteSize.format(view.sizeBytes())),
           Column.number("PER DAY", view -> signed(view.growthBytesPerDay())),
@@ -83,7 +84,8 @@ final class ForecastFormatter {
       var view = line.forecast();
       if (line.first()) {
         printer.line(
-            "First to fill on %s: the %s of %s.".formatted(view.system(), targetLabel(view), view.object()));
+            "First to fill on %s: the %s of %s."
+                .formatted(view.system(), targetLabel(view), view.object()));
       }
     }
     lines.forEach(line -> printRemedies(printer, line));

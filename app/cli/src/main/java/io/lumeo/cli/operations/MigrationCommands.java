@@ -85,9 +85,10 @@ record MigrationCommands(CliSession session) {
     var state =
         started.transferredBytes() == null
             ? "the agent will transfer %s, and then keep copying changes"
-                .formatted(HumanFormat.bytes(status.pendingBytes() == null ? 0 : status.pendingBytes()))
+                .formatted(
+                    HumanFormat.bytes(status.pendingBytes() == null ? 0 : status.pendingBytes()))
             : ("%s transferred, up to date as of %s; no agent is running, so later"
-                + " changes are copied by the next start or finish")
+                    + " changes are copied by the next start or finish")
                 .formatted(HumanFormat.bytes(started.transferredBytes()), status.copiedUpTo());
     printer.document(
         status,
@@ -115,7 +116,8 @@ record MigrationCommands(CliSession session) {
       })
   int finish(
       @Mixin ConfigEditOptions options,
-      @Parameters(index = "0", paramLabel = "VOLUME", description = MIGRATION_HELP) StorageAddress volume,
+      @Parameters(index = "0", paramLabel = "VOLUME", description = MIGRATION_HELP)
+          StorageAddress volume,
       @Parameters(
               index = "1..*",
               paramLabel = "COMMAND",
@@ -144,9 +146,7 @@ record MigrationCommands(CliSession session) {
     return ExitCode.OK.code();
   }
 
-  @Command(
-      name = "cancel",
-      description = "Cancel a migration and delete its copies and snapshots.")
+  @Command(name = "cancel", description = "Cancel a migration and delete its copies and snapshots.")
   int cancel(
       @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "VOLUME", description = MIGRATION_HELP) StorageAddress volume,
@@ -208,7 +208,8 @@ record MigrationCommands(CliSession session) {
       steps.add(
           moved.canDeleteOld()
               ? command(options, "volume", "delete", moved.old())
-              : "# Lumeo did not create %s: delete it with the tool that did".formatted(moved.old()));
+              : "# Lumeo did not create %s: delete it with the tool that did"
+                  .formatted(moved.old()));
     }
     return steps;
   }

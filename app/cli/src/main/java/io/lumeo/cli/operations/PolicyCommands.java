@@ -68,9 +68,7 @@ record PolicyCommands(CliSession session) {
     return print(options, policies(options).add(name, volumes, settings, options.reason));
   }
 
-  @Command(
-      name = "set",
-      description = "Change a policy's schedule, retention or volumes.")
+  @Command(name = "set", description = "Change a policy's schedule, retention or volumes.")
   int set(
       @Mixin PolicyOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
@@ -92,7 +90,9 @@ record PolicyCommands(CliSession session) {
     return print(options, policies(options).change(id, selected, settings, true, options.reason));
   }
 
-  @Command(name = "pause", description = "Pause a policy, so that it neither takes nor deletes snapshots.")
+  @Command(
+      name = "pause",
+      description = "Pause a policy, so that it neither takes nor deletes snapshots.")
   int pause(
       @Mixin ConfigEditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)

@@ -25,8 +25,7 @@ final class ReportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "REPORT",
-      description =
-          "Configured report, or SYSTEM: for one system (default: a full report).")
+      description = "Configured report, or SYSTEM: for one system (default: a full report).")
   private @Nullable String name;
 
   // Not ConfigurationOptions: a report has its own formats.
@@ -38,8 +37,7 @@ final class ReportCommand implements Callable<Integer> {
 
   @Option(
       names = "--html",
-      description =
-          "Write self-contained HTML (default: the configured format, or Markdown).")
+      description = "Write self-contained HTML (default: the configured format, or Markdown).")
   private boolean html;
 
   @Option(

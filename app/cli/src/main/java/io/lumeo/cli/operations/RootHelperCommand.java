@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.DaemonService;
+import io.lumeo.service.local.HostConnector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -25,8 +25,7 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description =
-          "File or directory to restore; 2:/PATH selects partition 2. Repeatable.")
+      description = "File or directory to restore; 2:/PATH selects partition 2. Repeatable.")
   private List<String> files = new ArrayList<>();
 
   @Option(

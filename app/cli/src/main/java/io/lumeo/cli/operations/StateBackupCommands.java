@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.service.config.StateService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +34,8 @@ record StateBackupCommands(CliSession session) {
     session
         .printer(options)
         .done(
-            "%d files backed up to %s, %s".formatted(backup.files(), file, ByteSize.format(backup.sizeBytes())),
+            "%d files backed up to %s, %s"
+                .formatted(backup.files(), file, ByteSize.format(backup.sizeBytes())),
             backup);
   }
 
@@ -56,7 +57,8 @@ record StateBackupCommands(CliSession session) {
       @Parameters(paramLabel = "FILE", description = "The archive.") Path file)
       throws IOException {
     var done = new StateService(session.context(options, yes)).restore(file, keep);
-    var aside = done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
+    var aside =
+        done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
     session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);
   }
 }

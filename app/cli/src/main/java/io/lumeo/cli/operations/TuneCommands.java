@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.service.monitoring.TuningService;
 import io.lumeo.storage.StorageSystemException;
@@ -34,9 +34,7 @@ record TuneCommands(CliSession session) {
           Column.text("MEASURED", result -> formatParameters(result.parameters())),
           Column.text("FIGURES", result -> measurements(result.figures())));
 
-  @Command(
-      name = "chunk-size",
-      description = "Compare thin pool chunk sizes for each workload.")
+  @Command(name = "chunk-size", description = "Compare thin pool chunk sizes for each workload.")
   void chunkSize(
       @Mixin TuneOptions options,
       @Option(
@@ -61,8 +59,7 @@ record TuneCommands(CliSession session) {
 
   @Command(
       name = "layout",
-      description =
-          "Compare linear, striped, mirrored and thin volume layouts.")
+      description = "Compare linear, striped, mirrored and thin volume layouts.")
   void layout(@Mixin TuneOptions options) throws StorageSystemException, IOException {
     print(options, tuning(options).layout());
   }

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.local.PoolPaths;
 import io.lumeo.service.local.SystemSelector;

@@ -12,7 +12,8 @@ import picocli.CommandLine.TypeConversionException;
 /// A what-if scenario as typed: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
 final class WhatIfScenarioConverter implements ITypeConverter<WhatIfScenario> {
   private static final Map<String, RetentionPeriod> BUCKETS =
-      Arrays.stream(RetentionPeriod.values()).collect(Collectors.toMap(RetentionPeriod::configKey, bucket -> bucket));
+      Arrays.stream(RetentionPeriod.values())
+          .collect(Collectors.toMap(RetentionPeriod::configKey, bucket -> bucket));
 
   @Override
   public WhatIfScenario convert(String text) {
@@ -20,7 +21,8 @@ final class WhatIfScenarioConverter implements ITypeConverter<WhatIfScenario> {
     var what = equals < 0 ? text : text.substring(0, equals);
     var value = equals < 0 ? "" : text.substring(equals + 1);
     return switch (what) {
-      case "volume" -> new WhatIfScenario.NewVolume(new ByteSize.Converter().convert(value).bytes());
+      case "volume" ->
+          new WhatIfScenario.NewVolume(new ByteSize.Converter().convert(value).bytes());
       case "delete" -> new WhatIfScenario.DeleteOldest(count(text, value));
       default -> {
         var dot = what.lastIndexOf('.');
@@ -28,7 +30,8 @@ final class WhatIfScenarioConverter implements ITypeConverter<WhatIfScenario> {
         if (bucket == null) {
           throw unknown(text);
         }
-        yield new WhatIfScenario.Keep(what.substring(0, Math.max(0, dot)), bucket, count(text, value));
+        yield new WhatIfScenario.Keep(
+            what.substring(0, Math.max(0, dot)), bucket, count(text, value));
       }
     };
   }

@@ -21,7 +21,9 @@ public final class NativePoolCommands {
             "Print the pool's status line in dm-thin format.",
             () -> new PoolStatusCommand(session)),
         new SubcommandDefinition(
-            "pool message", "Send a dm-thin target message to the pool.", () -> new PoolMessageCommand(session)),
+            "pool message",
+            "Send a dm-thin target message to the pool.",
+            () -> new PoolMessageCommand(session)),
         new SubcommandDefinition(
             "pool check",
             "Check the metadata of an offline pool.",
@@ -35,7 +37,9 @@ public final class NativePoolCommands {
             "Repair damaged metadata and report any lost data.",
             () -> new PoolRepairCommand(session)),
         new SubcommandDefinition(
-            "pool restore", "Rebuild the metadata from an XML dump.", () -> new PoolRestoreCommand(session)),
+            "pool restore",
+            "Rebuild the metadata from an XML dump.",
+            () -> new PoolRestoreCommand(session)),
         new SubcommandDefinition(
             "volume mount",
             "Mount a volume of a running pool or cluster; requires root.",
@@ -48,6 +52,7 @@ public final class NativePoolCommands {
             "snapshot mount",
             "Mount the file system of a snapshot read-only; requires root.",
             () -> new VolumeMountCommand(session)),
-        new SubcommandDefinition("snapshot umount", "Unmount a snapshot.", () -> new VolumeUmountCommand(session)));
+        new SubcommandDefinition(
+            "snapshot umount", "Unmount a snapshot.", () -> new VolumeUmountCommand(session)));
   }
 }

@@ -27,8 +27,7 @@ final class PoolCheckCommand implements Callable<Integer> {
 
   @Option(
       names = "--clear-needs-check",
-      description =
-          "If the metadata is clean, clear the needs-check flag and rebuild stale hints.")
+      description = "If the metadata is clean, clear the needs-check flag and rebuild stale hints.")
   private boolean clearNeedsCheck;
 
   @Parameters(paramLabel = "FILE", arity = "0..1", description = METADATA_FILE_HELP)

@@ -1,8 +1,8 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -13,9 +13,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "create",
-    description = {
-      "Missing files are created. An existing pool is never overwritten."
-    })
+    description = {"Missing files are created. An existing pool is never overwritten."})
 final class PoolCreateCommand implements Callable<Integer> {
   private final CliSession session;
 
@@ -37,7 +35,8 @@ final class PoolCreateCommand implements Callable<Integer> {
             ? ""
             : "; the requested metadata size of %s was reduced to the maximum of %s"
                 .formatted(
-                    ByteSize.format(spec.metadataBytes()), ByteSize.format(created.maxMetadataBytes()));
+                    ByteSize.format(spec.metadataBytes()),
+                    ByteSize.format(created.maxMetadataBytes()));
     var pool = created.pool();
     if (pool == null) {
       return change.output.to(session.console()).dryRun(created.plan() + excess);
@@ -49,7 +48,7 @@ final class PoolCreateCommand implements Callable<Integer> {
             : "'lumeo up' and the same --meta and --data";
     var sentence =
         ("pool of %s with %s blocks created in %s; serve it with %s or add a volume with"
-            + " 'lumeo volume create'")
+                + " 'lumeo volume create'")
             .formatted(
                 ByteSize.format(pool.dataSizeBytes()),
                 ByteSize.format(pool.dataBlockSizeBytes()),

@@ -22,7 +22,10 @@ final class PoolDumpCommand implements Callable<Integer> {
 
   @Mixin PoolLocationOptions where;
 
-  @Parameters(paramLabel = "FILE", arity = "0..1", description = PoolCheckCommand.METADATA_FILE_HELP)
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "0..1",
+      description = PoolCheckCommand.METADATA_FILE_HELP)
   private @Nullable Path file;
 
   PoolDumpCommand(CliSession session) {

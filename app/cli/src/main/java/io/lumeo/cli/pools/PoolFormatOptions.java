@@ -34,9 +34,7 @@ public final class PoolFormatOptions {
       description = "Size of a data block: 64K to 1G in steps of 64K (default: 64K).")
   ByteSize blockSize = new ByteSize(64 << 10);
 
-  @Option(
-      names = "--skip-block-zeroing",
-      description = "Same as --zero-new-blocks false.")
+  @Option(names = "--skip-block-zeroing", description = "Same as --zero-new-blocks false.")
   boolean skipBlockZeroing;
 
   @Mixin PoolSettingOptions settings = new PoolSettingOptions();

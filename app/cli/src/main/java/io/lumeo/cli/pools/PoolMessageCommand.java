@@ -40,6 +40,7 @@ final class PoolMessageCommand implements Callable<Integer> {
   @Override
   public Integer call() throws StorageSystemException, IOException {
     var pools = new PoolService(session.context(options));
-    return session.print(options, pools.sendMessage(new StorageAddress("", ""), String.join(" ", arguments)));
+    return session.print(
+        options, pools.sendMessage(new StorageAddress("", ""), String.join(" ", arguments)));
   }
 }

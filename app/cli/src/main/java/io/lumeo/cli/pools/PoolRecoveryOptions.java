@@ -11,8 +11,7 @@ final class PoolRecoveryOptions extends PoolCommandOptions.WithConfirmation {
   @Option(
       names = "--into",
       paramLabel = "FILE",
-      description =
-          "Write the new metadata to this new file or blank device, instead of in place.")
+      description = "Write the new metadata to this new file or blank device, instead of in place.")
   @Nullable Path into;
 
   @Option(

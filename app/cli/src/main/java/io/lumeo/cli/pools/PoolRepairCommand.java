@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ByteSize;
+import io.lumeo.cli.CliSession;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

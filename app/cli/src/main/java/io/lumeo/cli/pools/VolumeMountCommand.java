@@ -48,7 +48,8 @@ final class VolumeMountCommand implements Callable<Integer> {
 
   @Option(
       names = "--suid",
-      description = "Honor setuid and setgid bits. Anyone who can write the volume can then become root.")
+      description =
+          "Honor setuid and setgid bits. Anyone who can write the volume can then become root.")
   private boolean suid;
 
   @Option(

@@ -26,7 +26,8 @@ final class DeleteOptions extends DestructiveChangeOptions {
   private @Nullable Duration keepFor;
 
   /// Deletes the volumes, provided that all of them exist. Returns the exit code.
-  int delete(CliSession session, List<VolumeLookup> refs) throws StorageSystemException, IOException {
+  int delete(CliSession session, List<VolumeLookup> refs)
+      throws StorageSystemException, IOException {
     if (now && keepFor != null) {
       throw new StorageException.InvalidArgument("specify either --now or --keep-for");
     }

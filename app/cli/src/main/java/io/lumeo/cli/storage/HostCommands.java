@@ -2,10 +2,10 @@ package io.lumeo.cli.storage;
 
 import static io.lumeo.cli.storage.StorageCommands.percent;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.inventory.InventoryService;
@@ -13,11 +13,11 @@ import io.lumeo.service.inventory.UsageRow;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -105,7 +105,8 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(InventoryService.HostInventory host, Inventory inventory) {
+  private static List<Column<Pool>> poolColumns(
+      InventoryService.HostInventory host, Inventory inventory) {
     return List.of(
         Column.text("POOL", inventory::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
@@ -118,7 +119,8 @@ final class HostCommands {
             "HEALTH",
             pool ->
                 Objects.requireNonNullElse(
-                    host.usageLevels().get(pool.uuid()), JsonRecordMapper.enumName(pool.health().state()))),
+                    host.usageLevels().get(pool.uuid()),
+                    JsonRecordMapper.enumName(pool.health().state()))),
         option("DISCARDS", Pool.Options::discards),
         option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
         option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),
@@ -206,17 +208,17 @@ final class HostCommands {
     return lines;
   }
 
-  private static void addHealthMessage(List<String> lines, HealthStatus health, RemedyTarget commands) {
+  private static void addHealthMessage(
+      List<String> lines, HealthStatus health, RemedyTarget commands) {
     if (!health.isOk() && !health.message().isEmpty()) {
-      lines.add("%s: %s".formatted(JsonRecordMapper.enumName(health.state()), commands.reasonOf(health)));
+      lines.add(
+          "%s: %s".formatted(JsonRecordMapper.enumName(health.state()), commands.reasonOf(health)));
     }
   }
 
   @Command(
       name = "usage",
-      description = {
-        "Show current usage, without taking LVM locks."
-      })
+      description = {"Show current usage, without taking LVM locks."})
   void usage(
       @Mixin StorageSystemOptions options,
       @Parameters(

@@ -39,12 +39,11 @@ final class PlanCommands {
 
   @Command(
       name = "list",
-      description = {
-        "List interrupted plans.",
-        "Plans that are still running are also listed."
-      })
+      description = {"List interrupted plans.", "Plans that are still running are also listed."})
   void list(@Mixin StorageSystemOptions options) throws StorageSystemException, IOException {
-    session.printer(options).list(new PlanRecoveryService(session.context(options)).list(""), COLUMNS);
+    session
+        .printer(options)
+        .list(new PlanRecoveryService(session.context(options)).list(""), COLUMNS);
   }
 
   @Command(name = "show", description = "Show the steps of an unfinished plan.")
@@ -92,6 +91,7 @@ final class PlanCommands {
 
   private int end(ChangeOptions options, String id, boolean undo)
       throws StorageSystemException, IOException {
-    return session.print(options, new PlanRecoveryService(session.context(options)).recover("", id, undo));
+    return session.print(
+        options, new PlanRecoveryService(session.context(options)).recover("", id, undo));
   }
 }

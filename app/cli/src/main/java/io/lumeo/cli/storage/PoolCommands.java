@@ -1,10 +1,10 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
@@ -56,9 +56,7 @@ final class PoolCommands {
     this.session = session;
   }
 
-  @Command(
-      name = "list",
-      description = "List the pools of all systems, with their usage.")
+  @Command(name = "list", description = "List the pools of all systems, with their usage.")
   void list(
       @Mixin StorageSystemOptions options,
       @Parameters(
@@ -95,8 +93,7 @@ final class PoolCommands {
       @Option(
               names = "--data-size",
               paramLabel = "SIZE",
-              description =
-                  "New data size, or +SIZE to add. Also --data SIZE.")
+              description = "New data size, or +SIZE to add. Also --data SIZE.")
           @Nullable SizeChange data,
       @Option(
               names = "--meta-size",

@@ -41,8 +41,7 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description =
-          "Fail writes instead of queuing them when the pool is full (new pools: false).")
+      description = "Fail writes instead of queuing them when the pool is full (new pools: false).")
   private @Nullable Boolean errorIfNoSpace;
 
   @Option(
@@ -54,8 +53,7 @@ public final class PoolSettingOptions {
   @Option(
       names = "--commit-period",
       paramLabel = "SECONDS",
-      description =
-          "Interval between automatic commits, 1 to 300 (new pools: 1).")
+      description = "Interval between automatic commits, 1 to 300 (new pools: 1).")
   private @Nullable Long commitPeriodSeconds;
 
   @Option(
@@ -125,7 +123,10 @@ public final class PoolSettingOptions {
         descriptions,
         "no-space-timeout",
         noSpaceTimeoutSeconds == null ? null : noSpaceTimeoutSeconds + " s");
-    addIfSet(descriptions, "commit-period", commitPeriodSeconds == null ? null : commitPeriodSeconds + " s");
+    addIfSet(
+        descriptions,
+        "commit-period",
+        commitPeriodSeconds == null ? null : commitPeriodSeconds + " s");
     addIfSet(descriptions, "auto-extend-step", autoExtendStep);
     addIfSet(descriptions, "auto-extend-max", autoExtendMaximum);
     addIfSet(descriptions, "read-only", readOnly);

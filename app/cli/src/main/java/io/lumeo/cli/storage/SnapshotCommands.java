@@ -1,17 +1,17 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageSystemException;
@@ -56,8 +56,7 @@ final class SnapshotCommands {
       @Parameters(
               paramLabel = "VOLUME@NAME",
               arity = "1..*",
-              description =
-                  "Volume address and snapshot name. The default name is a timestamp.")
+              description = "Volume address and snapshot name. The default name is a timestamp.")
           List<StorageAddress> arguments,
       @Option(
               names = "--store",
@@ -65,14 +64,11 @@ final class SnapshotCommands {
               converter = SnapshotStoreSizeConverter.class,
               description = "The store of a classic snapshot: 5G, or 20%% of its origin.")
           Change.@Nullable StoreSize store,
-      @Option(
-              names = "--inactive",
-              description = "Do not activate a thin snapshot.")
+      @Option(names = "--inactive", description = "Do not activate a thin snapshot.")
           boolean inactive,
       @Option(
               names = "--writable",
-              description =
-                  "Create a writable snapshot, if supported. It cannot be copied.")
+              description = "Create a writable snapshot, if supported. It cannot be copied.")
           boolean writable,
       @Mixin TagOptions tags)
       throws StorageSystemException, IOException {
@@ -89,7 +85,8 @@ final class SnapshotCommands {
   /// @param name null for one with the time
   private record SnapshotArgument(StorageAddress origin, @Nullable String name) {}
 
-  private static List<SnapshotArgument> parseSnapshots(List<StorageAddress> arguments) throws StorageException {
+  private static List<SnapshotArgument> parseSnapshots(List<StorageAddress> arguments)
+      throws StorageException {
     var requested = new ArrayList<SnapshotArgument>();
     for (var rest = arguments.iterator(); rest.hasNext(); ) {
       var word = rest.next();
@@ -134,7 +131,8 @@ final class SnapshotCommands {
       description = "Show the details of a snapshot, including its exclusive space.")
   void show(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address)
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+          StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.snapshot(address));
   }
@@ -147,7 +145,8 @@ final class SnapshotCommands {
       })
   void changes(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+          StorageAddress address,
       @Option(
               names = "--since",
               paramLabel = "OLDER",
@@ -174,7 +173,8 @@ final class SnapshotCommands {
   @Command(name = "rename", description = "Rename a snapshot.")
   int rename(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) StorageAddress address,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+          StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
       throws StorageSystemException, IOException {
     var volumes = new VolumeService(session.context(options));
@@ -198,8 +198,7 @@ final class SnapshotCommands {
       @Option(
               names = "--to",
               paramLabel = "SNAPSHOT",
-              description =
-                  "Snapshot of the volume or, if supported, of a related volume.")
+              description = "Snapshot of the volume or, if supported, of a related volume.")
           @Nullable StorageAddress to,
       @Option(
               names = "--safety",
@@ -226,7 +225,8 @@ final class SnapshotCommands {
             !noSafety,
             safetyName);
     try {
-      return session.print(options, new SnapshotService(session.context(options)).rollBack(requested));
+      return session.print(
+          options, new SnapshotService(session.context(options)).rollBack(requested));
     } catch (StorageSystemException.OutOfSpace full) {
       if (noSafety) {
         throw full;

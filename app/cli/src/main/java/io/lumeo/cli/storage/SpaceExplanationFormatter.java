@@ -4,8 +4,8 @@ import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.SpaceUsageExplanation;
-import io.lumeo.storage.SpaceUsageExplanation.DiskLossImpact;
 import io.lumeo.storage.SpaceUsageExplanation.ActionEffect;
+import io.lumeo.storage.SpaceUsageExplanation.DiskLossImpact;
 import io.lumeo.storage.SpaceUsageExplanation.ExtentGroup;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +77,7 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
               .filter(bytes -> bytes > 0)
               .map(bytes ->
                   ("Deleting it frees %s of shared space: those extents remain, but are no"
-                      + " longer fully reserved.")
+                          + " longer fully reserved.")
                       .formatted(HumanFormat.bytes(bytes)));
     };
   }

@@ -21,7 +21,8 @@ public final class StorageCommands {
   public static List<SubcommandDefinition> entries(CliSession session) {
     var clone = "Create a writable clone of a snapshot or volume.";
     return List.of(
-        new SubcommandDefinition("pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
+        new SubcommandDefinition(
+            "pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
         new SubcommandDefinition(
             "volume",
             "Create, list, mount, resize and delete volumes.",
@@ -33,7 +34,9 @@ public final class StorageCommands {
             () -> new SnapshotCommands(session)),
         new SubcommandDefinition("clone", clone, () -> new CloneCommand(session)),
         new SubcommandDefinition(
-            "trash", "List, restore and purge deleted volumes and snapshots.", () -> new TrashCommands(session)),
+            "trash",
+            "List, restore and purge deleted volumes and snapshots.",
+            () -> new TrashCommands(session)),
         new SubcommandDefinition(
             "host",
             "Show the inventory and health of one system.",

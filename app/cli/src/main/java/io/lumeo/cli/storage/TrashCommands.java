@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "trash", synopsisSubcommandLabel = "COMMAND")
 final class TrashCommands {
-  private static final String NAME =
-      "Address, with the original name or the name in the trash.";
+  private static final String NAME = "Address, with the original name or the name in the trash.";
 
   private final CliSession session;
 
@@ -29,9 +28,7 @@ final class TrashCommands {
     this.session = session;
   }
 
-  @Command(
-      name = "list",
-      description = "List the trash of all systems, with expiry times.")
+  @Command(name = "list", description = "List the trash of all systems, with expiry times.")
   void list(
       @Mixin VolumeListOptions options,
       @Parameters(
@@ -43,9 +40,7 @@ final class TrashCommands {
     new VolumeListPrinter(session, options).printTrash(address, options.exact);
   }
 
-  @Command(
-      name = "restore",
-      description = "Restore a volume or snapshot under its original name.")
+  @Command(name = "restore", description = "Restore a volume or snapshot under its original name.")
   int restore(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = NAME) StorageAddress address)
@@ -53,18 +48,14 @@ final class TrashCommands {
     return session.print(options, new TrashService(session.context(options)).restore(address));
   }
 
-  @Command(
-      name = "purge",
-      description =
-          "Permanently delete a volume or snapshot from the trash.")
+  @Command(name = "purge", description = "Permanently delete a volume or snapshot from the trash.")
   int purge(
       @Mixin DestructiveChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "NAME", description = NAME)
           @Nullable StorageAddress address,
       @Option(
               names = "--all",
-              description =
-                  "Empty the trash of the default system, or of the given SYSTEM:.")
+              description = "Empty the trash of the default system, or of the given SYSTEM:.")
           boolean all)
       throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();

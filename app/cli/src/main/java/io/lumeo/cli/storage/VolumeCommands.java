@@ -1,19 +1,19 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
-import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
@@ -47,8 +47,7 @@ final class VolumeCommands {
       @Mixin ChangeOptions options,
       @Parameters(
               paramLabel = "NAME",
-              description =
-                  "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
+              description = "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
           StorageAddress address,
       @Parameters(
               arity = "0..1",
@@ -67,8 +66,7 @@ final class VolumeCommands {
       @Option(
               names = "--external-origin",
               paramLabel = "FILE",
-              description =
-                  "Read-only file or device that supplies the unwritten blocks.")
+              description = "Read-only file or device that supplies the unwritten blocks.")
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
       throws StorageSystemException, IOException {
@@ -145,7 +143,8 @@ final class VolumeCommands {
       description = "Show the details of a volume, including its exclusive space.")
   void show(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.bySyntax(address));
   }
@@ -158,34 +157,34 @@ final class VolumeCommands {
       })
   void explain(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address)
       throws StorageSystemException, IOException {
     var explanation =
         new VolumeService(session.context(options)).explain(VolumeLookup.any(address));
     var printer = session.printer(options);
-    printer.document(explanation, () -> new SpaceExplanationFormatter(explanation, printer).print());
+    printer.document(
+        explanation, () -> new SpaceExplanationFormatter(explanation, printer).print());
   }
 
   @Command(
       name = "export",
-      description =
-          "Print a volume's address, with QEMU and libvirt settings.")
+      description = "Print a volume's address, with QEMU and libvirt settings.")
   void export(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address)
       throws StorageSystemException, IOException {
     var export = new InventoryService(session.context(options)).export(address);
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
   }
 
-  @Command(
-      name = "set",
-      description =
-          "Change the tags or quota of a volume or snapshot.")
+  @Command(name = "set", description = "Change the tags or quota of a volume or snapshot.")
   int set(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address,
       @Mixin TagChange tags,
       @Option(
               names = "--quota",
@@ -207,19 +206,13 @@ final class VolumeCommands {
     @Option(
         names = "--tag",
         paramLabel = "TAG",
-        description = {
-          "Replace all tags; repeatable.",
-          "--tag '' removes all tags."
-        })
+        description = {"Replace all tags; repeatable.", "--tag '' removes all tags."})
     List<String> all = new ArrayList<>();
 
     @Option(names = "--add-tag", paramLabel = "TAG", description = "Add a tag; repeatable.")
     List<String> add = new ArrayList<>();
 
-    @Option(
-        names = "--remove-tag",
-        paramLabel = "TAG",
-        description = "Remove a tag; repeatable.")
+    @Option(names = "--remove-tag", paramLabel = "TAG", description = "Remove a tag; repeatable.")
     List<String> remove = new ArrayList<>();
 
     boolean isEmpty() {
@@ -235,7 +228,8 @@ final class VolumeCommands {
   @Command(name = "rename", description = "Rename a volume.")
   int rename(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
           String newName)
       throws StorageSystemException, IOException {
@@ -251,7 +245,8 @@ final class VolumeCommands {
       })
   int resize(
       @Mixin DestructiveChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address,
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
@@ -265,8 +260,7 @@ final class VolumeCommands {
           @Nullable SizeChange sizeOption,
       @Option(names = "--volume-only", description = "Do not resize the file system.")
           boolean volumeOnly,
-      @Option(names = "--no-shrink", description = "Refuse to shrink the volume.")
-          boolean noShrink)
+      @Option(names = "--no-shrink", description = "Refuse to shrink the volume.") boolean noShrink)
       throws StorageSystemException, IOException {
     var wanted =
         new ResizeSpec(
@@ -291,13 +285,11 @@ final class VolumeCommands {
     return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());
   }
 
-  @Command(
-      name = "trim",
-      description =
-          "Return a volume's unused or zeroed blocks to the pool.")
+  @Command(name = "trim", description = "Return a volume's unused or zeroed blocks to the pool.")
   int trim(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) StorageAddress address)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+          StorageAddress address)
       throws StorageSystemException, IOException {
     return session.print(options, volumes(options).trim(VolumeLookup.any(address)));
   }

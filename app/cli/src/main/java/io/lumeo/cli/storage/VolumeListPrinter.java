@@ -1,13 +1,13 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.PlanFormatter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.inventory.VolumeListRow;
+import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -69,7 +69,8 @@ final class VolumeListPrinter {
     }
   }
 
-  void printTrash(@Nullable StorageAddress address, boolean exact) throws StorageSystemException, IOException {
+  void printTrash(@Nullable StorageAddress address, boolean exact)
+      throws StorageSystemException, IOException {
     var columns =
         columns(
             Column.text("UNTIL", VolumeListRow::until),
@@ -86,7 +87,8 @@ final class VolumeListPrinter {
         .show(new VolumeLister(session.context(options)).show(ref, this::shown));
   }
 
-  private List<Column<VolumeListRow>> columns(Column<VolumeListRow> time, Column<VolumeListRow> last) {
+  private List<Column<VolumeListRow>> columns(
+      Column<VolumeListRow> time, Column<VolumeListRow> last) {
     return List.of(
         Column.text("NAME", VolumeListRow::address),
         Column.text("KIND", VolumeListRow::kind),
@@ -111,7 +113,8 @@ final class VolumeListPrinter {
     }
     long minutes = ChronoUnit.MINUTES.between(countedAt, now);
     return minutes > 0
-        ? ages.computeIfAbsent(minutes, _ -> HumanFormat.duration(Duration.ofMinutes(minutes)) + " ago")
+        ? ages.computeIfAbsent(
+            minutes, _ -> HumanFormat.duration(Duration.ofMinutes(minutes)) + " ago")
         : "<1 min ago";
   }
 

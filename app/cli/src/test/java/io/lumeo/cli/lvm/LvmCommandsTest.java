@@ -2,10 +2,10 @@ package io.lumeo.cli.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
@@ -213,7 +213,8 @@ class LvmCommandsTest {
           }
 
           @Override
-          public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+          public CommandResult run(HostCommand command)
+              throws HostCommandException, InterruptedException {
             if (command.arguments().contains("fullreport")) {
               happens.accept(looks.incrementAndGet());
             }
@@ -438,7 +439,8 @@ class LvmCommandsTest {
       }
 
       @Override
-      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+      public CommandResult run(HostCommand command)
+          throws HostCommandException, InterruptedException {
         var result = host.run(command);
         if (command.arguments().contains("fullreport") && left.getAndDecrement() > 0) {
           host.run(HostCommand.of(LvmCommand.of("lvchange", "--addtag", "agent", "vg/logs")));

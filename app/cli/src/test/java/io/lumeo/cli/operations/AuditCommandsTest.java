@@ -35,7 +35,8 @@ class AuditCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            directory, ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
+            directory,
+            ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
     record = directory.resolve("audit.jsonl");
     Files.writeString(
         directory.resolve("lumeo.yaml"),

@@ -6,8 +6,8 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationLoader;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
@@ -83,7 +83,9 @@ class ConfigurationCommandsTest {
     assertThat(checked.exitCode()).isEqualTo(2);
     assertThat(checked.out()).contains("lumeo.yaml:1:1").contains("lumeo.yaml:4:");
     assertThat(checked.err().lines()).hasSize(1);
-    assertThat(checked.err()).contains(" errors; the first is ").contains("the first is lumeo.yaml:1:1");
+    assertThat(checked.err())
+        .contains(" errors; the first is ")
+        .contains("the first is lumeo.yaml:1:1");
     lumeo.fails(2, " errors; the first is ", "config apply");
     assertThat(directory.resolve("state")).doesNotExist();
   }

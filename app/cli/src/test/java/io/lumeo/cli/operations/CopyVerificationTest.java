@@ -57,7 +57,8 @@ class CopyVerificationTest {
     assertThat(lumeo.ok("snapshot list --dir " + backup)).containsPattern("monday +diverged");
     assertThat(lumeo.run("clone", "monday", "rescued", "--dir", backup.toString()).err())
         .contains("differs from its source");
-    assertThat(lumeo.ok("snapshot copy tuesday " + backup)).contains("64 KiB transferred, a full copy");
+    assertThat(lumeo.ok("snapshot copy tuesday " + backup))
+        .contains("64 KiB transferred, a full copy");
     assertThat(lumeo.ok("snapshot show photos@latest --dir " + backup)).contains("tuesday.2");
     lumeo.ok("snapshot delete monday tuesday --dir " + backup);
     assertThat(lumeo.ok("snapshot compare photos " + backup)).contains("1 compared");

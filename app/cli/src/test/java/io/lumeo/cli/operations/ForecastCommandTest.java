@@ -6,10 +6,10 @@ import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.lvm.SimulatedHost;
@@ -103,7 +103,8 @@ class ForecastCommandTest {
   @Test
   void eachThingThatFillsHasItsLineAndTheFirstIsNamed() {
     assertThat(lumeo.ok("forecast"))
-        .containsPattern("HOST +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
+        .containsPattern(
+            "HOST +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/pool +data +400 MiB +800 MiB +\\+(9.9\\d*|10) MiB +2026-04-\\d\\d"
                 + " +2026-04-1\\d")

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.watch.AgentMonitoring;
-import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertEngine;
+import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.metrics.Metric;
@@ -147,7 +147,8 @@ class ListCommandsTest {
     lumeo.ok("snapshot create images:base@monday");
     lumeo.fails(3, "'monday' is not mounted", "volume umount images:base@latest");
     lumeo.fails(3, "snapshot web@monday does not exist", "volume umount images:web@monday");
-    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("mounting requires a pool, cluster or gateway directory");
+    assertThat(lumeo.run("volume", "umount", "local:vg/home").err())
+        .contains("mounting requires a pool, cluster or gateway directory");
   }
 
   @Test
@@ -241,13 +242,17 @@ class ListCommandsTest {
     var labels = Map.of("host", "images", "vg", "vg", "pool", "", "lv", "full");
     Files.createDirectories(directory.resolve("state"));
     try (var database = StateDatabase.open(directory.resolve("state/state.db"))) {
-      new AlertEngine(database, new AlertEngine.Config(settings, List.of(), Map.of()), context, _ -> {})
-          .evaluate(List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
+      new AlertEngine(
+              database, new AlertEngine.Config(settings, List.of(), Map.of()), context, _ -> {})
+          .evaluate(
+              List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
       assertThat(lumeo.ok(command)).contains("95 %");
     }
     var stopped = lumeo.run(command.split(" ", -1));
     assertThat(stopped.out()).contains("95 %");
-    assertThat(stopped.err()).hasLineCount(1).contains("no agent is running", HostFixture.NOW.toString());
+    assertThat(stopped.err())
+        .hasLineCount(1)
+        .contains("no agent is running", HostFixture.NOW.toString());
 
     Files.writeString(
         directory.resolve("lumeo.yaml"),

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.naming.VolumeTags;
@@ -41,9 +41,11 @@ class MigrationCommandsTest {
   void configure() throws IOException {
     lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
     lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     for (var pool : List.of("old", "new")) {
-      ThinVolumeManager.create(PoolFiles.in(Files.createDirectory(directory.resolve(pool))), format).close();
+      ThinVolumeManager.create(PoolFiles.in(Files.createDirectory(directory.resolve(pool))), format)
+          .close();
     }
     try (var volumes = open("old")) {
       volumes.createVolume("photos", 4L * MIB, Set.of("family"), null, null);
@@ -64,7 +66,8 @@ class MigrationCommandsTest {
   }
 
   /// The simulated volumes hold nothing.
-  private CommandResult answer(HostCommand command) throws HostCommandException, InterruptedException {
+  private CommandResult answer(HostCommand command)
+      throws HostCommandException, InterruptedException {
     if (command.program().equals("/bin/stop")) {
       host.named("mail").unmounted();
       return ScriptedCommandRunner.success("");
@@ -148,7 +151,8 @@ class MigrationCommandsTest {
   void aStartSaysItsStepsWithoutATerminalToo() {
     var started = lumeo.run("migration", "start", "old:photos", "new", "--output", "json");
 
-    assertThat(started.err()).containsSubsequence("adding policy 'move-", "and transferring a snapshot");
+    assertThat(started.err())
+        .containsSubsequence("adding policy 'move-", "and transferring a snapshot");
     assertThat(started.out()).startsWith("{");
   }
 
@@ -182,7 +186,8 @@ class MigrationCommandsTest {
     var underWay = Files.readString(policies);
     assertThat(lumeo.run("migration", "finish", directory + "/old:photos").err())
         .as("without a terminal too")
-        .containsSubsequence("checking both pools", "transferring the final", "creating the new volume");
+        .containsSubsequence(
+            "checking both pools", "transferring the final", "creating the new volume");
     Files.writeString(policies, underWay); // as if it was killed before its last step
 
     var refusal =

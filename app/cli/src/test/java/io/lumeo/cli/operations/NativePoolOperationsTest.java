@@ -59,7 +59,8 @@ class NativePoolOperationsTest {
     // The pool writes down by the machine's clock when a snapshot was made.
     lumeo.now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     pool = Files.createDirectory(directory.resolve("images"));
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 32L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 32L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L * MIB, Set.of(), null, null);
       volumes.createVolume("scratch", MIB, Set.of(), null, null);

@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.configuration.SecretReader;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.HostResolver;
@@ -348,7 +348,8 @@ class OperationsCommandsTest {
         .containsPattern("home-new +\\S+ +keep +newest of day")
         .containsPattern("home-snap +\\S+ +keep +it belongs to policy p");
     lumeo.fails(3, "policy 'x' does not exist", "retention explain x");
-    lumeo.fails(3, "host 'y' is not configured; configured hosts: here", "retention explain --host y");
+    lumeo.fails(
+        3, "host 'y' is not configured; configured hosts: here", "retention explain --host y");
   }
 
   @Test
@@ -411,7 +412,8 @@ class OperationsCommandsTest {
       for (var minute = 10; minute > 0; minute--) {
         var mib = 400.0 - 20 * minute;
         samples.add(
-            new MetricsPoll(lumeo.now.minus(Duration.ofMinutes(minute)), Map.of(key, mib * (1 << 20))));
+            new MetricsPoll(
+                lumeo.now.minus(Duration.ofMinutes(minute)), Map.of(key, mib * (1 << 20))));
       }
       samples.flush();
     }
@@ -602,7 +604,8 @@ class OperationsCommandsTest {
 
   @Test
   void aSilenceIsWrittenAndPutInForce() throws IOException {
-    lumeo.fails(2, "at least one of --on, --object and --rule", "alerts silence --for 2h --reason x");
+    lumeo.fails(
+        2, "at least one of --on, --object and --rule", "alerts silence --for 2h --reason x");
     lumeo.fails(2, "requires --reason", "alerts silence --for 2h --on here");
     assertThat(lumeo.ok("alerts silence --for 2h --on here --reason moving --dry-run"))
         .isEqualTo("would silence alerts until 2026-03-01T14:00:00Z\n");

@@ -46,7 +46,10 @@ class PolicyEditingTest {
     lumeo.ok("policy resume photos");
     assertThat(lumeo.ok("policy set photos --daily --keep 7")).contains("daily", "the last 7");
     lumeo.fails(2, "schedule", "policy set photos --schedule often");
-    lumeo.fails(2, "remain until you delete them with 'lumeo snapshot prune photos'", "policy remove photos");
+    lumeo.fails(
+        2,
+        "remain until you delete them with 'lumeo snapshot prune photos'",
+        "policy remove photos");
     lumeo.ok("policy remove photos --yes");
 
     assertThat(lumeo.ok("policy list")).doesNotContain("photos");

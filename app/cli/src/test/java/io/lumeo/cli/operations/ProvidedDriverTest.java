@@ -34,14 +34,16 @@ class ProvidedDriverTest {
     @Override
     public StorageSystem open(
         String name, Map<String, String> options, Path state, InstantSource clock) {
-      return new InMemoryStorageSystem(name, clock).group(options.getOrDefault("group", "vg0"), 1L << 30);
+      return new InMemoryStorageSystem(name, clock)
+          .group(options.getOrDefault("group", "vg0"), 1L << 30);
     }
   }
 
   @Test
   void itsKindIsConfiguredAndOpenedLikeAnyOther() throws IOException {
     var lumeo =
-        new HostFixture(directory, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
+        new HostFixture(
+            directory, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
     Files.writeString(
         directory.resolve("lumeo.yaml"),
         """

@@ -36,7 +36,8 @@ class StateBackupCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            directory, ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
+            directory,
+            ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success("")));
     archive = directory.resolve("backup.zip");
     Files.createDirectories(directory.resolve("conf.d"));
     Files.createDirectories(directory.resolve("state"));

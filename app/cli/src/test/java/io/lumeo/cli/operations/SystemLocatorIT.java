@@ -34,7 +34,8 @@ class SystemLocatorIT {
 
   private SystemLocator locator(String... words) {
     return new SystemLocator(
-        lumeo.surroundings(), CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
+        lumeo.surroundings(),
+        CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
   private String nameOf(String system, String... words) throws StorageSystemException, IOException {
@@ -46,7 +47,8 @@ class SystemLocatorIT {
     lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 
-    assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("must be selected explicitly");
+    assertThatThrownBy(() -> locator().locate(""))
+        .hasMessageContaining("must be selected explicitly");
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add)).map(LocatedSystem::prefix).containsExactly("local");
     assertThat(warnings).hasSize(1);

@@ -32,7 +32,8 @@ class SystemLocatorTest {
 
   private SystemLocator locator(String... words) {
     return new SystemLocator(
-        lumeo.surroundings(), CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
+        lumeo.surroundings(),
+        CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
 
   private String nameOf(String system, String... words) throws StorageSystemException, IOException {
@@ -72,7 +73,8 @@ class SystemLocatorTest {
   }
 
   @Test
-  void allSystemsAreListedOnceWithPrefixesThatLeadBack() throws StorageSystemException, IOException {
+  void allSystemsAreListedOnceWithPrefixesThatLeadBack()
+      throws StorageSystemException, IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add))
@@ -91,7 +93,8 @@ class SystemLocatorTest {
   }
 
   @Test
-  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory() throws StorageSystemException, IOException {
+  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory()
+      throws StorageSystemException, IOException {
     Files.delete(pool.resolve("state")); // the command that made the volume has left it empty
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -49,7 +49,8 @@ class UnconfiguredWorkflowsTest {
     lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
     pool = Files.createDirectory(directory.resolve("demo"));
-    var format = new ThinVolumeManager.FormatOptions(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("photos", 4L * MIB, Set.of(), null, null);
     }
@@ -59,7 +60,8 @@ class UnconfiguredWorkflowsTest {
   }
 
   /// Each file system has a file `note`, and every directory to copy to is there and empty.
-  private CommandResult answer(HostCommand command) throws HostCommandException, InterruptedException {
+  private CommandResult answer(HostCommand command)
+      throws HostCommandException, InterruptedException {
     var line = String.join(" ", command.arguments());
     if (line.startsWith("nbdfuse")) {
       attached.complete(Path.of(line.substring(line.indexOf("socket=") + "socket=".length())));
@@ -127,7 +129,10 @@ class UnconfiguredWorkflowsTest {
     assertThat(lumeo.ok("snapshot restore photos@yesterday --file note"))
         .startsWith("photos@yesterday is vg/photos@tuesday, taken at 2026-03-03T12:00:00Z.")
         .contains("copied to /var/admin/restored-tuesday/note");
-    lumeo.fails(4, "is a symbolic link or belongs to another user", "snapshot restore photos@wednesday --file note");
+    lumeo.fails(
+        4,
+        "is a symbolic link or belongs to another user",
+        "snapshot restore photos@wednesday --file note");
     lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
     assertThat(copiedOut)
         .containsExactly(

@@ -1,16 +1,16 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.alerts.Alert;
-import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.alerts.AlertFix;
+import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
-import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.Paginator;
@@ -156,19 +156,22 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
   /// @param runs the policy's results; empty for a change
   public record RemedyResult(@Nullable ChangeResultView change, List<OperationResultView> runs) {}
 
-  private ApiResponse applyRemedy(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse applyRemedy(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var alert = monitoring.alert(call.pathParam("alert"));
     var system = alert.system();
     if (!call.caller().canAccess(List.of("systems", system))) {
       throw new StorageException.Denied(
           ("token %s lacks the scope systems/%s, which this remedy requires; ask an"
-              + " administrator for access")
+                  + " administrator for access")
               .formatted(call.caller().name(), system));
     }
     var begun = systems.now();
     var done =
-        monitoring.applyRemedy(HttpRequester.context(systems, call), alert, call.pathParam("remedy"));
-    var change = done.change() == null ? null : ChangeResultView.of(done.change(), call.caller(), begun);
+        monitoring.applyRemedy(
+            HttpRequester.context(systems, call), alert, call.pathParam("remedy"));
+    var change =
+        done.change() == null ? null : ChangeResultView.of(done.change(), call.caller(), begun);
     return ApiResponse.ok(new RemedyResult(change, OperationResultView.ofPolicy(done.runs())));
   }
 

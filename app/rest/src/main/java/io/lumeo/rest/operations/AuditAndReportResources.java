@@ -1,16 +1,16 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.watch.GeneratedReport;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.RestWorkerPool;
@@ -54,8 +54,7 @@ public final class AuditAndReportResources implements ResourceGroup {
             .queryParam("result", "string")
             .queryParam("text", "string")
             .produces(BodyType.many(AuditView.class)),
-        ApiRoute.of(
-                "POST", AUDIT + "/verify", "verifies the audit log's hash chain", _ -> verify())
+        ApiRoute.of("POST", AUDIT + "/verify", "verifies the audit log's hash chain", _ -> verify())
             .readOnly()
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .produces(BodyType.one(AuditVerificationView.class)),
@@ -142,7 +141,8 @@ public final class AuditAndReportResources implements ResourceGroup {
     return page.size() < limit
         ? ApiResponse.ok(page)
         : ApiResponse.ok(page)
-            .withHeader("Link", Paginator.nextLink(call, AUDIT, Long.toString(page.getLast().sequence())));
+            .withHeader(
+                "Link", Paginator.nextLink(call, AUDIT, Long.toString(page.getLast().sequence())));
   }
 
   /// The result of verifying the hash chain.
@@ -204,7 +204,8 @@ public final class AuditAndReportResources implements ResourceGroup {
   }
 
   /// One at a time: a report reads the history of everything.
-  private synchronized GeneratedReport createReport(Optional<String> name, Duration period) throws IOException {
+  private synchronized GeneratedReport createReport(Optional<String> name, Duration period)
+      throws IOException {
     return RestWorkerPool.call(() -> monitoring.createReport(name, period));
   }
 

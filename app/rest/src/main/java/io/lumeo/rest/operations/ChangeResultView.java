@@ -45,7 +45,7 @@ public record ChangeResultView(
       for (var lost : report.deselections()) {
         notes.add(
             ("policy '%s' selects volumes by name and will not snapshot '%s'; update the"
-                + " policy's volumes")
+                    + " policy's volumes")
                 .formatted(lost.policy(), lost.newName()));
       }
       plan = JsonRecordMapper.with(plan, "notes", notes);

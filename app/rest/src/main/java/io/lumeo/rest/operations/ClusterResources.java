@@ -8,13 +8,13 @@ import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -32,7 +32,8 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
   ///
   /// @param rebalancing whether to move replicas until the datanodes are evenly full
   /// @param repairBytesPerSecond the repair rate limit per datanode; 0 for none
-  public record ClusterUpdateRequest(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
+  public record ClusterUpdateRequest(
+      @Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
 
   @Override
   public List<ApiRoute> routes() {

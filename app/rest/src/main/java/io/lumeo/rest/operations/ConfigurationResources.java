@@ -4,10 +4,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.ConfigurationService.ConfigurationView;
@@ -46,15 +46,24 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
             .readOnly()
             .consumes(BodyType.one(ConfigurationCheckRequest.class))
             .produces(BodyType.many(ConfigError.class)),
-        ApiRoute.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
+        ApiRoute.of(
+                "GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
             .produces(BodyType.many(ConfigurationVersionView.class)),
         ApiRoute.of("GET", VERSION, "returns a configuration version", this::version)
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.one(ConfigurationView.class)),
-        ApiRoute.of("GET", VERSION + "/diff", "returns a version's changes as a unified diff", this::diff)
+        ApiRoute.of(
+                "GET",
+                VERSION + "/diff",
+                "returns a version's changes as a unified diff",
+                this::diff)
             .queryParam("from", "integer")
             .produces(BodyType.one(ConfigurationDiffView.class)),
-        ApiRoute.of("POST", VERSION + "/rollback", "rolls the configuration back to a version", this::rollBack)
+        ApiRoute.of(
+                "POST",
+                VERSION + "/rollback",
+                "rolls the configuration back to a version",
+                this::rollBack)
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.one(ConfigurationView.class)));
   }
@@ -70,7 +79,8 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
   /// An entry in the configuration history.
   public record ConfigurationVersionView(int number, String author, Instant at, String comment) {
     static ConfigurationVersionView of(Version version) {
-      return new ConfigurationVersionView(version.number(), version.author(), version.time(), version.reason());
+      return new ConfigurationVersionView(
+          version.number(), version.author(), version.time(), version.reason());
     }
   }
 
@@ -106,7 +116,8 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
-      throw new StorageException.InvalidArgument("invalid version '%s': expected a number".formatted(from));
+      throw new StorageException.InvalidArgument(
+          "invalid version '%s': expected a number".formatted(from));
     }
     var first = Integer.parseInt(from);
     return ApiResponse.ok(new ConfigurationDiffView(first, to, service(call).diff(first, to)));
@@ -119,7 +130,8 @@ record ConfigurationResources(SystemRegistry systems) implements ResourceGroup {
   }
 
   private ApiResponse versions(RequestContext call) throws StorageSystemException, IOException {
-    return ApiResponse.ok(service(call).versions().stream().map(ConfigurationVersionView::of).toList());
+    return ApiResponse.ok(
+        service(call).versions().stream().map(ConfigurationVersionView::of).toList());
   }
 
   private ConfigurationService service(RequestContext call) throws IOException {

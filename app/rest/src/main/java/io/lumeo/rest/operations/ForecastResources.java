@@ -8,17 +8,17 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.service.server.ManagedSystems;
-import io.lumeo.service.server.RegisteredSystem;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.TimeSeriesView;
+import io.lumeo.service.server.RegisteredSystem;
 import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -101,7 +101,8 @@ record ForecastResources(
           alert);
     }
 
-    static OverviewProblem of(RegisteredSystem member, HealthOverview.Condition condition, Instant now) {
+    static OverviewProblem of(
+        RegisteredSystem member, HealthOverview.Condition condition, Instant now) {
       var doctor = member.commandTarget().applyTo(RemedyAction.DIAGNOSE.of()).command();
       return new OverviewProblem(
           condition.status() == DisplayStatus.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
@@ -119,7 +120,8 @@ record ForecastResources(
   ///
   /// @param usedBytes space that contains data
   /// @param reservedBytes space allocated to pools and volumes but still empty
-  public record CapacitySummary(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
+  public record CapacitySummary(
+      long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
   private ApiResponse overview() {
     var now = managed.now();
@@ -206,13 +208,15 @@ record ForecastResources(
   private ApiResponse series(RequestContext call) throws IOException {
     var system = requiredQuery(call, "system");
     var uuid = monitoring.uuidOf(system, requiredQuery(call, "object"));
-    var measure = call.enumParam("measure", SeriesMetric.class, "invalid measure '%s': expected one of %s");
+    var measure =
+        call.enumParam("measure", SeriesMetric.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
     return ApiResponse.ok(
-        monitoring.series(system, uuid, measure.orElse(SeriesMetric.DATA_USED), from, to, points(call)));
+        monitoring.series(
+            system, uuid, measure.orElse(SeriesMetric.DATA_USED), from, to, points(call)));
   }
 
   private static String requiredQuery(RequestContext call, String name) throws StorageException {
@@ -222,11 +226,13 @@ record ForecastResources(
                 "query parameter '%s' is missing".formatted(name)));
   }
 
-  private static Optional<Instant> instant(RequestContext call, String name) throws InvalidJsonException {
+  private static Optional<Instant> instant(RequestContext call, String name)
+      throws InvalidJsonException {
     var text = call.query(name);
     return text.isEmpty()
         ? Optional.empty()
-        : Optional.of(JsonRecordMapper.parseInstant("query parameter '%s'".formatted(name), text.get()));
+        : Optional.of(
+            JsonRecordMapper.parseInstant("query parameter '%s'".formatted(name), text.get()));
   }
 
   private static int points(RequestContext call) throws StorageException {

@@ -3,14 +3,14 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.UserInteraction;
-import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.service.server.ServerServiceContext;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.naming.StorageAddress;
 import java.util.List;
 import java.util.Optional;
@@ -18,9 +18,11 @@ import java.util.Optional;
 /// Connects a service to an HTTP request. The request itself is the confirmation.
 public record HttpRequester(RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
     implements UserInteraction {
-  static ServerServiceContext context(SystemRegistry systems, RequestContext call) throws StorageException {
+  static ServerServiceContext context(SystemRegistry systems, RequestContext call)
+      throws StorageException {
     var requester =
-        new HttpRequester(call, call.flag(ApiRoute.DRY_RUN), call.number(StorageChangeResources.SEQUENCE));
+        new HttpRequester(
+            call, call.flag(ApiRoute.DRY_RUN), call.number(StorageChangeResources.SEQUENCE));
     return new ServerServiceContext(systems, author(call.caller()), requester, Optional.empty());
   }
 
@@ -47,7 +49,7 @@ public record HttpRequester(RequestContext call, boolean dryRun, Optional<Long> 
     if (!caller.canAccess(List.of("systems", call.pathParam("system"), "snapshots", snapshot))) {
       throw new StorageException.Denied(
           ("snapshot %s belongs to another volume and is outside the scope of token %s; ask"
-              + " an administrator for access")
+                  + " an administrator for access")
               .formatted(HumanFormat.sanitize(snapshot), caller.name()));
     }
   }

@@ -1,16 +1,16 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationStatus.State;
-import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.MovedVolume;
+import io.lumeo.agent.migration.VolumeMigration;
+import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
@@ -94,7 +94,11 @@ final class MigrationResources implements ResourceGroup {
             .consumes(BodyType.one(MigrationRequest.class))
             .creates(status)
             .withDryRun(OperationResultView.class),
-        ApiRoute.of("POST", MIGRATION + "/finish", "transfers the final changes and cuts over", this::finish)
+        ApiRoute.of(
+                "POST",
+                MIGRATION + "/finish",
+                "transfers the final changes and cuts over",
+                this::finish)
             .queryParam(WAIT, "integer")
             .produces(BodyType.one(MovedVolume.class))
             .withDryRun(OperationResultView.class)
@@ -122,7 +126,8 @@ final class MigrationResources implements ResourceGroup {
     return VolumeMigration.withId(managed.configuration(), call.pathParam("migration"));
   }
 
-  private MigrationStatus status(RequestContext call, VolumeMigration migration) throws IOException {
+  private MigrationStatus status(RequestContext call, VolumeMigration migration)
+      throws IOException {
     if (finishing.contains(migration.id())) {
       return MigrationStatus.of(migration, State.FINISHING);
     }
@@ -144,15 +149,18 @@ final class MigrationResources implements ResourceGroup {
     return last.status();
   }
 
-  private MigrationStatus readStatus(RequestContext call, VolumeMigration migration) throws IOException {
+  private MigrationStatus readStatus(RequestContext call, VolumeMigration migration)
+      throws IOException {
     try {
       return service(call).status(migration);
     } catch (StorageSystemException _) {
-      return MigrationStatus.of(migration, State.UNKNOWN); // the replication alert reports the cause
+      return MigrationStatus.of(
+          migration, State.UNKNOWN); // the replication alert reports the cause
     }
   }
 
-  private ApiResponse start(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse start(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var wanted = call.body(MigrationRequest.class);
     var volume = new StorageAddress(managed.member(wanted.system()).name(), wanted.volume());
     var target =
@@ -170,7 +178,8 @@ final class MigrationResources implements ResourceGroup {
     return ApiResponse.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
-  private ApiResponse finish(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse finish(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var timeout = Duration.ofSeconds(call.count(WAIT, MAX_WAIT_SECONDS).orElse(0));
     var migration = find(call);
     if (call.flag(ApiRoute.DRY_RUN)) {
@@ -179,13 +188,15 @@ final class MigrationResources implements ResourceGroup {
     }
     finishing.add(migration.id());
     try {
-      return ApiResponse.ok(service(call).finish(migration, Optional.empty(), timeout).orElseThrow());
+      return ApiResponse.ok(
+          service(call).finish(migration, Optional.empty(), timeout).orElseThrow());
     } finally {
       finishing.remove(migration.id());
     }
   }
 
-  private ApiResponse cancel(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse cancel(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var migration = find(call);
     var cancelled = service(call).cancel(migration, migration.id());
     return call.flag(ApiRoute.DRY_RUN)
@@ -193,7 +204,8 @@ final class MigrationResources implements ResourceGroup {
         : ApiResponse.ok(cancelled);
   }
 
-  private static ApiResponse dryRunResponse(String verb, VolumeMigration migration, String summary) {
+  private static ApiResponse dryRunResponse(
+      String verb, VolumeMigration migration, String summary) {
     return ApiResponse.ok(
         new OperationResultView(
             migration.source().host().text(),

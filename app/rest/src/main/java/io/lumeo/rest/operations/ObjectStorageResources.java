@@ -6,18 +6,18 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.HttpProblemException;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeyStore;
+import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
-import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.cluster.ObjectStorageService;
 import io.lumeo.service.cluster.ObjectStorageService.BucketView;
+import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -60,7 +60,10 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
   /// @param prefixes each `BUCKET` or `BUCKET/PREFIX`; null or empty for all buckets
   /// @param validForSeconds null until it is revoked
   public record AccessKeyRequest(
-      String name, UserRole role, @Nullable List<String> prefixes, @Nullable Long validForSeconds) {}
+      String name,
+      UserRole role,
+      @Nullable List<String> prefixes,
+      @Nullable Long validForSeconds) {}
 
   @Override
   public List<ApiRoute> routes() {
@@ -95,7 +98,8 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
             FILES + "/{file}",
             "deletes a file according to its directory's rule",
             this::deleteFile),
-        ApiRoute.of("GET", KEYS, "lists the S3 access keys", call -> ApiResponse.ok(keys(call).list()))
+        ApiRoute.of(
+                "GET", KEYS, "lists the S3 access keys", call -> ApiResponse.ok(keys(call).list()))
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.many(AccessKeyView.class)),
         ApiRoute.of(
@@ -172,7 +176,8 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
   private static long fileId(RequestContext call) throws IOException {
     var text = call.pathParam("file");
     if (!text.matches("\\d{1,18}")) {
-      throw new StorageException.InvalidArgument("invalid file ID: expected a number from the directory listing");
+      throw new StorageException.InvalidArgument(
+          "invalid file ID: expected a number from the directory listing");
     }
     return Long.parseLong(text);
   }
@@ -204,7 +209,8 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
     return ApiResponse.noContent();
   }
 
-  private ObjectStorageService objects(RequestContext call) throws StorageSystemException, IOException {
+  private ObjectStorageService objects(RequestContext call)
+      throws StorageSystemException, IOException {
     return new ObjectStorageService(cluster(call));
   }
 

@@ -6,10 +6,10 @@ import static io.lumeo.rest.operations.PolicyResources.SETTINGS;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.SystemRegistry;
@@ -67,7 +67,8 @@ record PolicyChangeResources(SystemRegistry systems, PolicyResources policies)
   }
 
   private PolicyService service(RequestContext call, @Nullable String system) throws IOException {
-    return new PolicyService(HttpRequester.context(systems, call).withHost(Optional.ofNullable(system)));
+    return new PolicyService(
+        HttpRequester.context(systems, call).withHost(Optional.ofNullable(system)));
   }
 
   private static List<StorageAddress> volumes(PolicyRequest wanted) throws StorageException {

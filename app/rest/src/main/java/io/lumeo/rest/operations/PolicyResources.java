@@ -9,14 +9,14 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.http.RequestContext;
 import io.lumeo.policies.CronSchedule;
-import io.lumeo.policies.RetentionCalendar;
-import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.JobSchedule;
+import io.lumeo.policies.RetentionCalendar;
+import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.PolicyView.ReplicationView;
@@ -65,19 +65,24 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
             .readOnly()
             .consumes(BodyType.one(PolicyPreviewRequest.class))
             .produces(BodyType.one(PolicyPreviewView.class)),
-        ApiRoute.of("GET", POLICY, "returns a policy", call -> ApiResponse.ok(view(call, call.pathParam("policy"))))
+        ApiRoute.of(
+                "GET",
+                POLICY,
+                "returns a policy",
+                call -> ApiResponse.ok(view(call, call.pathParam("policy"))))
             .versionedBy(SETTINGS.toArray(String[]::new))
             .produces(BodyType.one(PolicyView.class)),
-        ApiRoute.of(
-                "POST", POLICY + "/run", "runs a policy now", this::run)
+        ApiRoute.of("POST", POLICY + "/run", "runs a policy now", this::run)
             .queryParam(ApiRoute.DRY_RUN, "boolean")
             .produces(BodyType.many(OperationResultView.class)),
-        ApiRoute.of("GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
+        ApiRoute.of(
+                "GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
             .queryParam("policy", "string")
             .queryParam("system", "string")
             .paged()
             .produces(BodyType.many(RetentionDecisionView.class)),
-        ApiRoute.of("GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
+        ApiRoute.of(
+                "GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
             .produces(BodyType.many(GrowthView.class)));
   }
 
@@ -168,7 +173,10 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
       var timetable = timetable(wanted);
       var calendar =
           RetentionCalendar.of(
-              timetable, retention(wanted.retention()).withZone(timetable.zone()), managed.now(), days);
+              timetable,
+              retention(wanted.retention()).withZone(timetable.zone()),
+              managed.now(),
+              days);
       return ApiResponse.ok(
           new PolicyPreviewView(
               NextRun.of("preview", timetable, managed.now(), RUNS_SHOWN),
@@ -216,7 +224,8 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
         kept + 1);
   }
 
-  private static void put(Map<RetentionPeriod, Integer> buckets, RetentionPeriod bucket, @Nullable Integer count) {
+  private static void put(
+      Map<RetentionPeriod, Integer> buckets, RetentionPeriod bucket, @Nullable Integer count) {
     if (count != null && count != 0) {
       buckets.put(bucket, count(bucket.configKey(), count));
     }
@@ -225,17 +234,18 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   private static int count(String key, int count) {
     if (count > RetentionPolicy.MAX_KEPT) {
       throw new IllegalArgumentException(
-          "'%s' is %d, but must be at most %d"
-              .formatted(key, count, RetentionPolicy.MAX_KEPT));
+          "'%s' is %d, but must be at most %d".formatted(key, count, RetentionPolicy.MAX_KEPT));
     }
     return count;
   }
 
   // --- manual runs
 
-  private ApiResponse run(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse run(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var runs = new PolicyRunService(HttpRequester.context(systems, call));
-    return ApiResponse.ok(OperationResultView.ofPolicy(runs.run(call.pathParam("policy")).results()));
+    return ApiResponse.ok(
+        OperationResultView.ofPolicy(runs.run(call.pathParam("policy")).results()));
   }
 
   // --- retention
@@ -274,7 +284,8 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
   private ApiResponse retention(RequestContext call) throws StorageSystemException, IOException {
 
     var wanted = call.query("policy");
-    var runs = new PolicyRunService(HttpRequester.context(systems, call).withHost(call.query("system")));
+    var runs =
+        new PolicyRunService(HttpRequester.context(systems, call).withHost(call.query("system")));
     var lines =
         runs.retention(wanted.orElse(null)).rows().stream()
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))

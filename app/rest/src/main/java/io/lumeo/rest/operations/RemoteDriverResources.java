@@ -2,24 +2,24 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.CallerIdentity;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
+import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
-import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.server.RemoteDriverService;
-import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.service.server.ServerServiceContext;
+import io.lumeo.service.server.SystemRegistry;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -123,7 +123,8 @@ final class RemoteDriverResources implements ResourceGroup {
     return call.query(name).filter(_ -> call.caller().via() == CallerIdentity.AuthMethod.OWNER);
   }
 
-  private ApiResponse recover(RequestContext call, boolean finish) throws StorageSystemException, IOException {
+  private ApiResponse recover(RequestContext call, boolean finish)
+      throws StorageSystemException, IOException {
     return ApiResponse.ok(
         driver.recover(
             HttpRequester.context(systems, call), system(call), call.pathParam("plan"), finish));

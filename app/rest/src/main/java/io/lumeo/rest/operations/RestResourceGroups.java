@@ -16,7 +16,8 @@ public final class RestResourceGroups {
   /// The tree `/api/v1/systems`. It needs no agent and no state, so every server has it.
   ///
   /// @param pool that the server serves
-  public static ResourceGroup ofStorage(SystemRegistry systems, Optional<? extends PoolHandle> pool) {
+  public static ResourceGroup ofStorage(
+      SystemRegistry systems, Optional<? extends PoolHandle> pool) {
     var all =
         join(
             new SystemResources(systems),

@@ -2,9 +2,9 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.PoolStatusLineView;
@@ -31,11 +31,13 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
                 "GET",
                 POOL + "/details",
                 "returns a pool's files, mode and counters",
-                call -> ApiResponse.ok(served.pool(call.pathParam("system"), call.pathParam("pool"))))
+                call ->
+                    ApiResponse.ok(served.pool(call.pathParam("system"), call.pathParam("pool"))))
             .produces(BodyType.one(io.lumeo.pools.ThinPoolView.class)),
         ApiRoute.of("GET", POOL + "/status", "returns a pool's dm-thin status line", this::status)
             .produces(BodyType.one(PoolStatusLineView.class)),
-        ApiRoute.of("GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
+        ApiRoute.of(
+                "GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
             .queryParam("parts", "integer")
             .produces(BodyType.one(AllocationView.class)),
         ApiRoute.of(
@@ -62,7 +64,8 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
     var parts = call.query("parts").orElse(DEFAULT_PARTS);
     try {
       return ApiResponse.ok(
-          served.allocation(call.pathParam("system"), call.pathParam("pool"), Integer.parseInt(parts)));
+          served.allocation(
+              call.pathParam("system"), call.pathParam("pool"), Integer.parseInt(parts)));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
           "invalid parts '%s': expected a number".formatted(parts));

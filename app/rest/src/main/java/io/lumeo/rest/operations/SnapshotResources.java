@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -74,7 +74,8 @@ final class SnapshotResources implements ResourceGroup {
         ApiRoute.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
             .produces(run)
             .storageChange(),
-        ApiRoute.of("POST", SNAPSHOT + "/verify", "verifies that a snapshot is readable", this::verify)
+        ApiRoute.of(
+                "POST", SNAPSHOT + "/verify", "verifies that a snapshot is readable", this::verify)
             .produces(run)
             .storageChange(),
         ApiRoute.of("POST", SNAPSHOT + "/copy", "copies a snapshot to another system", this::copy)
@@ -94,7 +95,8 @@ final class SnapshotResources implements ResourceGroup {
             .storageChange(),
         // A POST, so that no link starts it. As a computation it is never a task or replayed, an
         // account has two at most, and the response ends when the caller loses access.
-        ApiRoute.of("POST", SNAPSHOT + "/download", "downloads a file from a snapshot", this::download)
+        ApiRoute.of(
+                "POST", SNAPSHOT + "/download", "downloads a file from a snapshot", this::download)
             .readOnly()
             .requireRole(UserRole.ADMINISTRATOR)
             .withDeadline(ApiRoute.LONG_DEADLINE)
@@ -111,17 +113,20 @@ final class SnapshotResources implements ResourceGroup {
 
   private ApiResponse release(RequestContext call) throws StorageSystemException, IOException {
     var report =
-        new SnapshotService(context(call)).release(ref(call).address(), call.pathParam("by"), false);
+        new SnapshotService(context(call))
+            .release(ref(call).address(), call.pathParam("by"), false);
     return toResponse("snapshot.release", report.results());
   }
 
-  private ApiResponse verify(RequestContext call) throws StorageSystemException, IOException, InterruptedException {
+  private ApiResponse verify(RequestContext call)
+      throws StorageSystemException, IOException, InterruptedException {
     var result =
         new SnapshotService(context(call))
             .verify(ref(call).address(), List.of(), Optional.empty())
             .results()
             .getFirst();
-    if (result.status() != OperationResult.Status.DONE && new HttpProgressAdapter(call).isCancelled()) {
+    if (result.status() != OperationResult.Status.DONE
+        && new HttpProgressAdapter(call).isCancelled()) {
       throw new InterruptedIOException(result.message());
     }
     return toResponse("snapshot.verify", List.of(result));

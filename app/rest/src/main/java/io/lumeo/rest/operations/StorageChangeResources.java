@@ -10,26 +10,26 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
-import io.lumeo.service.pool.PoolUpdateRequest;
 import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.pool.PoolUpdateRequest;
 import io.lumeo.service.server.SystemRegistry;
-import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.snapshot.RollbackSpec;
 import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.CloneSpec;
-import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.TrashService;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.service.volume.VolumeSpec;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -67,7 +67,8 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
   private static final long MAX_KEEP_HOURS = 10 * 8760;
 
   private interface ChangeHandler {
-    ChangeReport apply(ServiceContext context, RequestContext call) throws StorageSystemException, IOException;
+    ChangeReport apply(ServiceContext context, RequestContext call)
+        throws StorageSystemException, IOException;
   }
 
   @Override
@@ -97,7 +98,11 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
             VOLUME + "/lock",
             "locks an encrypted volume",
             (context, call) -> new VolumeService(context).lock(ref(call))),
-        change("POST", SNAPSHOTS, "creates a snapshot, or several atomically", this::createSnapshots)
+        change(
+                "POST",
+                SNAPSHOTS,
+                "creates a snapshot, or several atomically",
+                this::createSnapshots)
             .consumes(BodyType.oneOrMany(SnapshotRequest.class)),
         change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
             .consumes(BodyType.one(VolumeUpdateRequest.class)),
@@ -233,7 +238,8 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
               tags(wanted.tags())));
     }
     if (snapshots.isEmpty()) {
-      throw new StorageSystemException.InvalidArgument("the array is empty; specify at least one snapshot");
+      throw new StorageSystemException.InvalidArgument(
+          "the array is empty; specify at least one snapshot");
     }
     return new SnapshotService(context).create(call.pathParam("system"), snapshots);
   }
@@ -254,9 +260,12 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
     }
     if (wanted.sizeBytes() != null) {
       var direction =
-          Boolean.TRUE.equals(wanted.shrink()) ? ResizeSpec.Direction.SHRINK : ResizeSpec.Direction.GROW;
+          Boolean.TRUE.equals(wanted.shrink())
+              ? ResizeSpec.Direction.SHRINK
+              : ResizeSpec.Direction.GROW;
       var size = new SizeChange(0, wanted.sizeBytes());
-      return volumes.resize(ref(call), new ResizeSpec(size, direction, wanted.growFileSystem(), true));
+      return volumes.resize(
+          ref(call), new ResizeSpec(size, direction, wanted.growFileSystem(), true));
     }
     var tags =
         wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
@@ -269,8 +278,7 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
     var hours = call.number(KEEP_HOURS);
     if (call.flag(NOW)) {
       if (hours.isPresent()) {
-        throw new StorageException.InvalidArgument(
-            "now=true and keepHours are mutually exclusive");
+        throw new StorageException.InvalidArgument("now=true and keepHours are mutually exclusive");
       }
       return trash.delete(List.of(ref(call)));
     }

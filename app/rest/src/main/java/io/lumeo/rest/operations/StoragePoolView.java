@@ -3,13 +3,13 @@ package io.lumeo.rest.operations;
 import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +55,13 @@ public record StoragePoolView(
     Pool.@Nullable Options options,
     List<VolumeOption> volumeOptions) {
 
-  static List<StoragePoolView> of(Inventory inventory, HealthOverview statuses, RemedyTarget commands) {
+  static List<StoragePoolView> of(
+      Inventory inventory, HealthOverview statuses, RemedyTarget commands) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
   }
 
-  static StoragePoolView of(Inventory inventory, Pool pool, HealthOverview statuses, RemedyTarget commands) {
+  static StoragePoolView of(
+      Inventory inventory, Pool pool, HealthOverview statuses, RemedyTarget commands) {
     var metadata = pool.metadata();
     var volumes = inventory.volumesStoredIn(pool);
     return new StoragePoolView(

@@ -2,9 +2,9 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import io.lumeo.rest.Paginator;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
@@ -68,7 +68,11 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
         explanation(SNAPSHOT),
         list(SYSTEM + "/snapshots", "lists the snapshots", true),
         one(SNAPSHOT, "returns a snapshot"),
-        ApiRoute.of("GET", SNAPSHOT + "/changes", "lists the ranges that differ between two snapshots", this::changes)
+        ApiRoute.of(
+                "GET",
+                SNAPSHOT + "/changes",
+                "lists the ranges that differ between two snapshots",
+                this::changes)
             .queryParam("since", "string")
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .paged()
@@ -76,7 +80,8 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
         ApiRoute.of("GET", SYSTEM + "/trash", "lists the trash", this::trash)
             .paged()
             .produces(BodyType.many(TrashView.class)),
-        ApiRoute.of("POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
+        ApiRoute.of(
+                "POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
             .readOnly()
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .consumes(BodyType.one(UsageRequest.class))
@@ -108,7 +113,8 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
   }
 
   private ApiResponse explain(RequestContext call) throws StorageSystemException, IOException {
-    return ApiResponse.ok(new VolumeService(HttpRequester.context(systems, call)).explain(ref(call)));
+    return ApiResponse.ok(
+        new VolumeService(HttpRequester.context(systems, call)).explain(ref(call)));
   }
 
   private ApiResponse pools(RequestContext call) throws IOException {
@@ -116,7 +122,8 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
     return ApiResponse.ok(
         member
             .inventory()
-            .map(inventory -> StoragePoolView.of(inventory, systems.statuses(), member.commandTarget()))
+            .map(inventory ->
+                StoragePoolView.of(inventory, systems.statuses(), member.commandTarget()))
             .orElse(List.of()));
   }
 
@@ -124,7 +131,8 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
     var member = systems.member(call.pathParam("system"));
     var inventory = member.requireInventory();
     var pool = new VolumeNameResolver(inventory).pool(call.pathParam("pool"));
-    return ApiResponse.ok(StoragePoolView.of(inventory, pool, systems.statuses(), member.commandTarget()));
+    return ApiResponse.ok(
+        StoragePoolView.of(inventory, pool, systems.statuses(), member.commandTarget()));
   }
 
   private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
@@ -174,7 +182,8 @@ record SystemResources(SystemRegistry systems) implements ResourceGroup {
             .inventory()
             .map(inventory -> TrashView.of(inventory, systems.counts(member, inventory)))
             .orElse(List.of());
-    return Paginator.of(call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
+    return Paginator.of(
+        call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
   private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {

@@ -4,9 +4,9 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.service.server.RegisteredSystem;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.Instant;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param location its directory or SSH destination; `this machine` for local LVM
 /// @param commandOptions the options that a command on the server needs to resolve its name
 /// @param status the worst of its pools, volumes and alerts; at least a warning while it is
-///     unreachable
+///   unreachable
 /// @param served whether it is the served pool, which has exports and details
 /// @param problem the poll error or a staleness warning, or null
 /// @param lastSeenAt when it last responded, or null
@@ -55,7 +55,10 @@ public record SystemView(
   }
 
   static SystemView of(
-      RegisteredSystem member, Optional<Inventory> inventory, HealthOverview statuses, boolean served) {
+      RegisteredSystem member,
+      Optional<Inventory> inventory,
+      HealthOverview statuses,
+      boolean served) {
     var space = inventory.map(Inventory::totalSpace).orElse(new SpaceUsage(0, 0));
     var volumes =
         inventory.stream()

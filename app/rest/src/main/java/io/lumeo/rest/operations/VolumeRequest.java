@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 /// A request to create an empty volume of `sizeBytes`, or a clone of `origin`.
 ///
 /// @param pool a thin pool, or a volume group for a thick volume; optional if the system has only
-///     one. A clone uses its origin's pool
+///   one. A clone uses its origin's pool
 /// @param origin a thin snapshot or volume, or null
 /// @param keyFile the host path of the encryption key for an empty volume, or null
 /// @param quotaBytes the limit on its pool usage, or null
 /// @param externalOrigin a host file or device that backs unwritten blocks, or null; administrators
-///     only
+///   only
 /// @param options values for the pool's `volumeOptions`, or null
 public record VolumeRequest(
     String name,

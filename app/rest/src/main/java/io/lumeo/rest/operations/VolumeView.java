@@ -6,13 +6,13 @@ import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.policies.RetentionCandidate;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -149,7 +149,8 @@ public record VolumeView(
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt(),
         volume.capabilities().stream()
-            .filter(capability -> !volume.isIncompleteCopy() || capability == StorageCapability.TRASH)
+            .filter(
+                capability -> !volume.isIncompleteCopy() || capability == StorageCapability.TRASH)
             .sorted()
             .toList(),
         volume.health().state(),

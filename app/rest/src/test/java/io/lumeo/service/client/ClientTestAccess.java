@@ -14,7 +14,8 @@ public final class ClientTestAccess {
   private ClientTestAccess() {}
 
   public static PoolServerClient of(RunningServer server, OwnerToken token) {
-    return new PoolServerClient(server, token, Duration.ofSeconds(3), TestTimeouts.HANG, TestTimeouts.HANG);
+    return new PoolServerClient(
+        server, token, Duration.ofSeconds(3), TestTimeouts.HANG, TestTimeouts.HANG);
   }
 
   public static StorageSystem remote(PoolServerClient client, PoolStorageSystem here) {

@@ -10,8 +10,8 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.TestTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -107,8 +107,10 @@ class RemotePoolSystemTest {
             directory,
             InstantSource.system(),
             new Random(1));
-    var client = new PoolServerClient(server, OwnerToken.readOrCreate(directory), STEP, limit, healthLimit);
-    return new RemotePoolSystem("pool", client, pool -> local.inspectionsThrough(pool, client::open));
+    var client =
+        new PoolServerClient(server, OwnerToken.readOrCreate(directory), STEP, limit, healthLimit);
+    return new RemotePoolSystem(
+        "pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }
 
   private void serve(Script script) {
@@ -210,9 +212,13 @@ class RemotePoolSystemTest {
 
   @Test
   void operationsOnALiveServerHaveNoTimeout() throws Exception {
-    var client = client(alive(_ -> afterLongWork(answer(Json.writeString(PlanOutcome.alreadyFinished("p"))))), LIMIT);
+    var client =
+        client(
+            alive(_ -> afterLongWork(answer(Json.writeString(PlanOutcome.alreadyFinished("p"))))),
+            LIMIT);
 
-    assertThat(client.apply(PLAN, ProgressMonitor.none())).isEqualTo(PlanOutcome.alreadyFinished("p"));
+    assertThat(client.apply(PLAN, ProgressMonitor.none()))
+        .isEqualTo(PlanOutcome.alreadyFinished("p"));
   }
 
   @Test
@@ -220,7 +226,8 @@ class RemotePoolSystemTest {
     var problem = ErrorResponse.of(ProblemCode.ALREADY_EXISTS, "volume 'v' already exists");
     var client =
         client(
-            alive(_ -> afterLongWork(answer(Json.writeString(problem)).replace("200 OK", "409 Conflict"))),
+            alive(_ ->
+                afterLongWork(answer(Json.writeString(problem)).replace("200 OK", "409 Conflict"))),
             LIMIT);
 
     assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))

@@ -58,7 +58,9 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var saved = MasterStateExporter.read(NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
+    var saved =
+        MasterStateExporter.read(
+            NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
     try (var place = BackupLocation.of(target, environment.environment())) {
       console.print(place.write(saved).path() + "\n");
     }

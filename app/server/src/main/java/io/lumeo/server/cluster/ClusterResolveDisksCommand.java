@@ -2,9 +2,9 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.DiskRollbackResolver;
 import io.lumeo.cluster.node.DiskRollbackResolver.Resolution;
+import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;

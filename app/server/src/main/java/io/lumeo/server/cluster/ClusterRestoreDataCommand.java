@@ -28,8 +28,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description =
-          "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+      description = "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
   private String backup = "";
 
   @Option(
@@ -39,7 +38,9 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
       description = "The configuration of the datanode.")
   private Path file = Path.of("");
 
-  @Option(names = "--all", description = "Restore all extents, not only those that this datanode held.")
+  @Option(
+      names = "--all",
+      description = "Restore all extents, not only those that this datanode held.")
   private boolean all;
 
   public ClusterRestoreDataCommand(ProcessEnvironment environment, CliConsole console) {

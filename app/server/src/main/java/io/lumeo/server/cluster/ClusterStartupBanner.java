@@ -15,7 +15,11 @@ import java.util.stream.Collectors;
 /// @param directory as the user wrote it
 /// @param lumeo the name by which the program was invoked
 record ClusterStartupBanner(
-    LocalCluster cluster, NodeProcessSupervisor nodes, LumeoServer server, Path directory, String lumeo) {
+    LocalCluster cluster,
+    NodeProcessSupervisor nodes,
+    LumeoServer server,
+    Path directory,
+    String lumeo) {
 
   String text(boolean isNew, Optional<String> volume, Duration restartAfter) {
     return """

@@ -12,9 +12,9 @@ import io.lumeo.cluster.node.PortChecker;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.server.ServerLogFile;
-import io.lumeo.server.ManagementRuntime;
 import io.lumeo.server.LumeoServer;
+import io.lumeo.server.ManagementRuntime;
+import io.lumeo.server.ServerLogFile;
 import io.lumeo.server.ServerOptions;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.config.ConfigurationFile;
@@ -63,7 +63,8 @@ public final class ClusterUpCommand implements Callable<Integer> {
   @Option(
       names = "--rest",
       paramLabel = "ADDRESS",
-      description = "Listen address of the console and REST (default: the first free port from 9000).")
+      description =
+          "Listen address of the console and REST (default: the first free port from 9000).")
   private @Nullable String rest;
 
   @Option(
@@ -92,7 +93,8 @@ public final class ClusterUpCommand implements Callable<Integer> {
       boolean isNew = !dir.isInitialized();
       var cluster =
           isNew
-              ? LocalCluster.create(dir, new LocalCluster.ClusterTopology(3, 4, 2, address)).withS3()
+              ? LocalCluster.create(dir, new LocalCluster.ClusterTopology(3, 4, 2, address))
+                  .withS3()
               : LocalCluster.open(dir);
       log.open();
       stop.arm();
@@ -107,12 +109,14 @@ public final class ClusterUpCommand implements Callable<Integer> {
   }
 
   /// Returns when it is asked to stop.
-  private void serve(LocalCluster cluster, NodeProcessSupervisor nodes, boolean isNew) throws IOException {
+  private void serve(LocalCluster cluster, NodeProcessSupervisor nodes, boolean isNew)
+      throws IOException {
     var file = cluster.directory().configuration();
     var configuration = new ConfigurationFile(file).read();
     ManagementRuntime.Factory operations =
         pool -> Optional.of(ManagementRuntime.open(file, configuration, environment, pool));
-    try (var server = LumeoServer.start(cluster.directory().path(), restAddress(cluster), operations);
+    try (var server =
+            LumeoServer.start(cluster.directory().path(), restAddress(cluster), operations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       if (!awaitReady(cluster, nodes)) {
         return;

@@ -44,8 +44,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
 
   @Option(
       names = {"-checksum", "--checksum"},
-      description =
-          "Read all data and verify its checksums (default: report only known damage).")
+      description = "Read all data and verify its checksums (default: report only known damage).")
   private boolean checksum;
 
   public DatanodeVerifyCommand(CliConsole console) {
@@ -83,7 +82,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
         damage.isEmpty()
             ? "%s: %s\n".formatted(node, cleanMessage)
             : ("%s: %s; the cluster repairs this from other replicas, see 'lumeo cluster"
-                + " status'\n")
+                    + " status'\n")
                 .formatted(node, String.join("; ", damage)));
     return damage.isEmpty();
   }
@@ -91,7 +90,8 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
   private void printProgress(String node, long checkedBytes) {
     if (System.nanoTime() - lastReportNanos > REPORT_INTERVAL.toNanos()) {
       lastReportNanos = System.nanoTime();
-      console.print("%s: %s checked so far\n".formatted(node, HumanFormat.approximateBytes(checkedBytes)));
+      console.print(
+          "%s: %s checked so far\n".formatted(node, HumanFormat.approximateBytes(checkedBytes)));
     }
   }
 

@@ -98,7 +98,8 @@ final class NodeProcessSupervisor implements Closeable {
       closed = true;
       all = Map.copyOf(processes);
     }
-    for (var role : List.of(PeerIdentity.Role.GATEWAY, PeerIdentity.Role.DATANODE, PeerIdentity.Role.MASTER)) {
+    for (var role :
+        List.of(PeerIdentity.Role.GATEWAY, PeerIdentity.Role.DATANODE, PeerIdentity.Role.MASTER)) {
       var stopping =
           cluster.nodes().stream()
               .filter(node -> node.peer().role() == role && all.containsKey(node.id()))

@@ -37,8 +37,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description =
-          "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+      description = "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
   private String backup = "";
 
   @Option(

@@ -69,11 +69,12 @@ public final class FuseDevice implements Closeable {
     var openChannel = library().findOrThrow("fuse_open_channel");
     try (var arena = Arena.ofConfined()) {
       long path = arena.allocateFrom(directory.toString()).address();
-      int descriptor = LinuxSyscalls.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
+      int descriptor =
+          LinuxSyscalls.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
       if (descriptor < 0) {
         throw new StorageException.Failed(
             ("cannot mount at %s; mounting requires the package fuse3 and write access to"
-                + " that directory and to /dev/fuse")
+                    + " that directory and to /dev/fuse")
                 .formatted(directory));
       }
       return new FuseDevice(descriptor);
@@ -116,7 +117,8 @@ public final class FuseDevice implements Closeable {
     woken = true;
     try (var arena = Arena.ofConfined()) {
       var one = arena.allocateFrom(JAVA_LONG, 1);
-      check("wake the reader of", LinuxSyscalls.callForLong(WRITE, eventFd, one, one.byteSize(), 0));
+      check(
+          "wake the reader of", LinuxSyscalls.callForLong(WRITE, eventFd, one, one.byteSize(), 0));
     }
   }
 

@@ -56,7 +56,8 @@ public final class IsalMatrixMultiplier {
   /// Loads the library; empty if it is not installed.
   public static Optional<IsalMatrixMultiplier> load() {
     try {
-      return Optional.of(new IsalMatrixMultiplier(SymbolLookup.libraryLookup(LIBRARY, Arena.global())));
+      return Optional.of(
+          new IsalMatrixMultiplier(SymbolLookup.libraryLookup(LIBRARY, Arena.global())));
     } catch (IllegalArgumentException notInstalled) {
       return Optional.empty();
     }
@@ -72,7 +73,8 @@ public final class IsalMatrixMultiplier {
     int rows = targets.size();
     if (matrix.length == 0 || matrix.length != rows * columns) {
       throw new IllegalArgumentException(
-          "the matrix has %d coefficients, expected %d rows of %d".formatted(matrix.length, rows, columns));
+          "the matrix has %d coefficients, expected %d rows of %d"
+              .formatted(matrix.length, rows, columns));
     }
     try (var arena = Arena.ofConfined()) {
       var tables = arena.allocate((long) matrix.length * TABLE_BYTES_PER_COEFFICIENT);

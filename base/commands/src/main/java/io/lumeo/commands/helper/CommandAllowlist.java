@@ -1,7 +1,7 @@
 package io.lumeo.commands.helper;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.FileSystemFreeze;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

@@ -44,7 +44,8 @@ final class CommandPattern {
 
   private static ArgumentMatcher one(String word, Map<String, Pattern> types) {
     if (!word.startsWith("{") || word.equals("{}")) {
-      return (arguments, from) -> from < arguments.size() && arguments.get(from).equals(word) ? from + 1 : -1;
+      return (arguments, from) ->
+          from < arguments.size() && arguments.get(from).equals(word) ? from + 1 : -1;
     }
     var type = types.get(word.substring(1, word.length() - 1));
     if (type == null) {

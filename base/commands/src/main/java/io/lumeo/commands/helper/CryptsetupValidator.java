@@ -1,8 +1,8 @@
 package io.lumeo.commands.helper;
 
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,8 @@ record CryptsetupValidator(CommandRunner commands, Path devices) {
     return new CryptsetupValidator(commands, Path.of("/sys/dev/block"));
   }
 
-  boolean allows(HostCommand command) throws IOException, HostCommandException, InterruptedException {
+  boolean allows(HostCommand command)
+      throws IOException, HostCommandException, InterruptedException {
     if (!command.program().equals("cryptsetup")) {
       return true;
     }

@@ -1,9 +1,9 @@
 package io.lumeo.commands.helper;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -16,8 +16,8 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
-/// Runs allowlisted programs as root through the [helper][RootHelperServer], and all others, such as a
-/// policy's hooks, with the privileges of this process.
+/// Runs allowlisted programs as root through the [helper][RootHelperServer], and all others, such
+/// as a policy's hooks, with the privileges of this process.
 ///
 /// Thread-safe. An interrupt closes the connection, and the helper then terminates the command.
 public final class RootHelperClient implements CommandRunner {
@@ -56,13 +56,13 @@ public final class RootHelperClient implements CommandRunner {
       if (connected) {
         throw new HostCommandException.Unreachable(
             ("the helper closed the connection before %s finished: %s; see 'systemctl"
-                + " status lumeo-helper'")
+                    + " status lumeo-helper'")
                 .formatted(command, e.getMessage()),
             e);
       }
       throw new HostCommandException.NotStarted(
           ("%s requires root privileges, but the helper is not reachable at %s: %s; start"
-              + " lumeo-helper")
+                  + " lumeo-helper")
               .formatted(command, socket, e.getMessage()),
           e);
     }

@@ -2,10 +2,10 @@ package io.lumeo.commands.helper;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommand.Streams;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -66,7 +66,8 @@ final class RootHelperProtocol {
     var input = in.readBoolean() ? ByteBuffer.wrap(read(in, MAX_INPUT_BYTES)) : null;
     boolean binary = in.readBoolean();
     try {
-      return new HostCommand(arguments, timeout, outputLimitBytes, input, Map.of(), binary, Streams.NONE);
+      return new HostCommand(
+          arguments, timeout, outputLimitBytes, input, Map.of(), binary, Streams.NONE);
     } catch (IllegalArgumentException e) {
       throw new IOException("invalid command: " + e.getMessage(), e);
     }

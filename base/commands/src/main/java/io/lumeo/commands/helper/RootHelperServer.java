@@ -1,8 +1,8 @@
 package io.lumeo.commands.helper;
 
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandRunner;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -54,7 +54,7 @@ public final class RootHelperServer implements AutoCloseable {
   /// Starts listening.
   ///
   /// @param socket the socket to create, with read and write access for the directory's group; a
-  ///     stale one is replaced
+  ///   stale one is replaced
   /// @param commands runs the accepted commands
   /// @param users the names of the authorized users
   /// @throws IOException if the socket cannot be created
@@ -94,7 +94,9 @@ public final class RootHelperServer implements AutoCloseable {
       if (!users.contains(user)) {
         LOG.log(Level.WARNING, "rejected unauthorized user {0}", user);
         RootHelperProtocol.writeResponse(
-            out, new HostCommandException.NotStarted("user '%s' is not authorized to use the helper".formatted(user)));
+            out,
+            new HostCommandException.NotStarted(
+                "user '%s' is not authorized to use the helper".formatted(user)));
         return;
       }
       var in = new BufferedInputStream(Channels.newInputStream(client));
@@ -122,7 +124,8 @@ public final class RootHelperServer implements AutoCloseable {
     }
   }
 
-  private void run(HostCommand command, DataOutputStream out) throws IOException, InterruptedException {
+  private void run(HostCommand command, DataOutputStream out)
+      throws IOException, InterruptedException {
     try {
       if (!CommandAllowlist.allows(command)
           || !usesOnlyBlockDevices(command)
@@ -140,7 +143,9 @@ public final class RootHelperServer implements AutoCloseable {
   /// `/dev` also gives access to keyboards, terminals and memory.
   private static boolean usesOnlyBlockDevices(HostCommand command) throws IOException {
     for (var argument : command.arguments()) {
-      if (argument.startsWith("/dev/") && Files.exists(Path.of(argument)) && !isBlockDevice(Path.of(argument))) {
+      if (argument.startsWith("/dev/")
+          && Files.exists(Path.of(argument))
+          && !isBlockDevice(Path.of(argument))) {
         return false;
       }
     }

@@ -3,10 +3,10 @@ package io.lumeo.commands.helper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.MountSandbox;
 import java.io.IOException;
@@ -57,7 +57,8 @@ class RootHelperTest {
       assertThat(helper.run(HostCommand.of("resize2fs", "/dev/vg/data"))).isEqualTo(result);
     }
     assertThatThrownBy(() ->
-            new RootHelperClient(socket, LocalCommandRunner.direct()).run(HostCommand.of("lvm", "version")))
+            new RootHelperClient(socket, LocalCommandRunner.direct())
+                .run(HostCommand.of("lvm", "version")))
         .isInstanceOf(HostCommandException.NotStarted.class)
         .hasMessageContaining("start lumeo-helper");
   }
@@ -67,8 +68,10 @@ class RootHelperTest {
     var socket = directory.resolve("socket");
     try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), ME)) {
       var commands =
-          new RootHelperClient(socket, answering(new CommandResult(7, "", "", Duration.ZERO, false)));
-      assertThat(commands.run(HostCommand.of("/usr/local/bin/quiesce", "hush")).exitCode()).isEqualTo(7);
+          new RootHelperClient(
+              socket, answering(new CommandResult(7, "", "", Duration.ZERO, false)));
+      assertThat(commands.run(HostCommand.of("/usr/local/bin/quiesce", "hush")).exitCode())
+          .isEqualTo(7);
       assertThat(commands.run(HostCommand.of("cat", "/proc/diskstats")).exitCode()).isZero();
     }
   }
@@ -95,7 +98,8 @@ class RootHelperTest {
     var result = new CommandResult(0, "", "", Duration.ZERO, false);
     try (var _ = RootHelperServer.start(socket, answering(result), Set.of("somebody-else"))) {
       assertThatThrownBy(() ->
-              new RootHelperClient(socket, LocalCommandRunner.direct()).run(HostCommand.of("lvm", "version")))
+              new RootHelperClient(socket, LocalCommandRunner.direct())
+                  .run(HostCommand.of("lvm", "version")))
           .isInstanceOf(HostCommandException.class);
     }
   }
@@ -259,9 +263,13 @@ class RootHelperTest {
         }
         """;
     assertThat(CommandAllowlist.allows(write.withInput(text))).isTrue();
-    assertThat(CommandAllowlist.allows(write.withInput(text + "global { thin_check_executable=\"/x\" }\n")))
+    assertThat(
+            CommandAllowlist.allows(
+                write.withInput(text + "global { thin_check_executable=\"/x\" }\n")))
         .isFalse();
-    assertThat(CommandAllowlist.allows(HostCommand.of("lvm", "version").with("LVM_SYSTEM_DIR", "/tmp")))
+    assertThat(
+            CommandAllowlist.allows(
+                HostCommand.of("lvm", "version").with("LVM_SYSTEM_DIR", "/tmp")))
         .isFalse();
   }
 }

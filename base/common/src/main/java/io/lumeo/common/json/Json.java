@@ -144,7 +144,8 @@ public final class Json {
   /// Reads the output of another program, which may nest deeper and repeat a field, as fio does.
   ///
   /// @throws InvalidJsonException if the output is malformed
-  public static @Nullable Object readOutput(String program, String output) throws InvalidJsonException {
+  public static @Nullable Object readOutput(String program, String output)
+      throws InvalidJsonException {
     return read(LENIENT, "the output of " + program, new StringReader(output));
   }
 
@@ -188,8 +189,8 @@ public final class Json {
     return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  /// @param allowDuplicates whether duplicate fields are allowed; the parser's own check would allocate a
-  ///     set per object
+  /// @param allowDuplicates whether duplicate fields are allowed; the parser's own check would
+  ///   allocate a set per object
   private static @Nullable Object value(JsonParser parser, boolean allowDuplicates) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {

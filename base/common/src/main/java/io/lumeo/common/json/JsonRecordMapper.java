@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// | `Map`, `SortedMap`, with string keys | an object |
 /// | `@Nullable`, `Optional` | the value or null |
 ///
-/// Unknown fields are rejected: a mistyped option that is quietly ignored is how volumes get
-/// the wrong size. Input never names a class: `type` only selects among the permitted subtypes.
+/// Unknown fields are rejected: a mistyped option that is quietly ignored is how volumes get the
+/// wrong size. Input never names a class: `type` only selects among the permitted subtypes.
 /// Thread-safe.
 public final class JsonRecordMapper {
   /// The discriminator field for subtypes of a sealed interface.
@@ -83,9 +83,11 @@ public final class JsonRecordMapper {
   /// Like [#fromTree], for an array.
   ///
   /// @throws InvalidJsonException if the tree is not an array or an item is invalid
-  public static <T> List<T> listFromTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
+  public static <T> List<T> listFromTree(@Nullable Object tree, Class<T> type)
+      throws InvalidJsonException {
     if (!(tree instanceof List<?> items)) {
-      throw new InvalidJsonException("expected a JSON array, not " + JsonRecordReader.describeValue(tree));
+      throw new InvalidJsonException(
+          "expected a JSON array, not " + JsonRecordReader.describeValue(tree));
     }
     var list = new ArrayList<T>(items.size());
     for (var item : items) {
@@ -98,7 +100,8 @@ public final class JsonRecordMapper {
   /// list of preconditions is damaged, and must not be read as having none.
   ///
   /// @throws InvalidJsonException if a field is missing, unknown or of the wrong type
-  public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
+  public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type)
+      throws InvalidJsonException {
     return type.cast(new JsonRecordReader(true, Object.class).readObject(tree, type));
   }
 
@@ -124,7 +127,8 @@ public final class JsonRecordMapper {
   public static <T extends Record> T with(T item, Map<String, Object> changes) {
     var type = RecordMetadata.of(item.getClass());
     if (!type.components().keySet().containsAll(changes.keySet())) {
-      throw new AssertionError("%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
+      throw new AssertionError(
+          "%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
     }
     var arguments = new ArrayList<@Nullable Object>();
     type.components()

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// The deserializer of [JsonRecordMapper]: converts a JSON tree to a value of a declared type.
 ///
 /// @param stored whether Lumeo wrote the tree: then no field may be missing, and a number may be
-///     NaN or infinite
+///   NaN or infinite
 /// @param typeArgument the actual type for the type parameter of a generic record
 public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
   static final JsonRecordReader LENIENT = new JsonRecordReader(false, Object.class);
@@ -95,7 +95,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
         "unknown type '%s'; expected one of %s".formatted(name, String.join(", ", known)));
   }
 
-  private static void rejectUnknownFields(Map<?, ?> fields, RecordMetadata type) throws InvalidJsonException {
+  private static void rejectUnknownFields(Map<?, ?> fields, RecordMetadata type)
+      throws InvalidJsonException {
     var known = type.components().keySet();
     for (var name : fields.keySet()) {
       if (JsonRecordMapper.TYPE.equals(name) && type.typeName().isPresent()) {
@@ -149,7 +150,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
           default -> raw.isInstance(tree) ? tree : null;
         };
     if (value == null) {
-      throw new InvalidJsonException("%s must be %s, not %s".formatted(label, describeType(type), describeValue(tree)));
+      throw new InvalidJsonException(
+          "%s must be %s, not %s".formatted(label, describeType(type), describeValue(tree)));
     }
     return value;
   }
@@ -184,7 +186,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
   }
 
   /// Null if the type is not written as a string.
-  private @Nullable Object parse(String label, String text, Class<?> type) throws InvalidJsonException {
+  private @Nullable Object parse(String label, String text, Class<?> type)
+      throws InvalidJsonException {
     if (type == String.class) {
       return text;
     } else if (type.isEnum()) {
@@ -203,7 +206,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
     return stored && NOT_FINITE.contains(text) ? number(Double.valueOf(text), type) : null;
   }
 
-  private static Object parse(String label, String text, String expected, Function<String, ?> parser)
+  private static Object parse(
+      String label, String text, String expected, Function<String, ?> parser)
       throws InvalidJsonException {
     try {
       return parser.apply(text);
@@ -248,7 +252,8 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
     var choice = given == null ? null : choices.get(given);
     if (choice == null) {
       var allowed = String.join(", ", choices.keySet());
-      throw new InvalidJsonException("%s must be one of %s, not '%s'".formatted(label, allowed, given));
+      throw new InvalidJsonException(
+          "%s must be one of %s, not '%s'".formatted(label, allowed, given));
     }
     return choice;
   }

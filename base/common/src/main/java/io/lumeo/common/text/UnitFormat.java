@@ -24,7 +24,7 @@ public final class UnitFormat {
   ///
   /// @return empty if the unit is unknown
   /// @throws IllegalArgumentException if the unit is decimal or the result is fractional or too
-  ///     large; the message is meant to follow the size's text
+  ///   large; the message is meant to follow the size's text
   public static OptionalLong toBytes(BigDecimal number, String unit) {
     if (unit.matches("[KMGTPE]B")) {
       throw new IllegalArgumentException(

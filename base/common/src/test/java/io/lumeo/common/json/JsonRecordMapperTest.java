@@ -87,7 +87,8 @@ class JsonRecordMapperTest {
             true,
             BigInteger.ONE.shiftLeft(63));
 
-    assertThat(JsonRecordMapper.fromTree(Json.read(Json.write(garden)), Garden.class)).isEqualTo(garden);
+    assertThat(JsonRecordMapper.fromTree(Json.read(Json.write(garden)), Garden.class))
+        .isEqualTo(garden);
   }
 
   @Test

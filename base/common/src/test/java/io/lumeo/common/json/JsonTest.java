@@ -68,7 +68,8 @@ class JsonTest {
 
   @Test
   void depthIsBounded() {
-    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000)))).isInstanceOf(InvalidJsonException.class);
+    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000))))
+        .isInstanceOf(InvalidJsonException.class);
   }
 
   private static byte[] bytes(String text) {

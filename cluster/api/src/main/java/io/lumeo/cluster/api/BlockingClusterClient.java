@@ -3,11 +3,11 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class BlockingClusterClient {
   /// Sends an idempotent request to the leader, retrying if the leader changes.
   ///
   /// @throws ClusterException the leader's error; or `UNREACHABLE` or `NOT_LEADER` after about 15
-  ///     s, in which case the outcome is unknown
+  ///   s, in which case the outcome is unknown
   public <R extends Record> R callLeader(ClusterRequest<R> request) throws IOException {
     return await(() -> masters.call(request, REQUEST_TIMEOUT, REQUEST_TIMEOUT));
   }
@@ -58,7 +58,8 @@ public final class BlockingClusterClient {
   /// Sends a request to one node without retrying.
   ///
   /// @throws ClusterException if the node rejects it or is unreachable
-  public <R extends Record> R callNode(String address, ClusterRequest<R> request) throws IOException {
+  public <R extends Record> R callNode(String address, ClusterRequest<R> request)
+      throws IOException {
     return await(() -> network.call(address, request, REQUEST_TIMEOUT));
   }
 
@@ -81,14 +82,17 @@ public final class BlockingClusterClient {
   /// for a leader that is merely slow.
   ///
   /// @param requestFactory creates the request, given whether a stale response is allowed
-  <R extends Record> R callLeaderOrSelf(Function<Boolean, ClusterRequest<R>> requestFactory) throws IOException {
+  <R extends Record> R callLeaderOrSelf(Function<Boolean, ClusterRequest<R>> requestFactory)
+      throws IOException {
     return callLeaderOrSelf(requestFactory, REQUEST_TIMEOUT);
   }
 
   private <R extends Record> R callLeaderOrSelf(
-      Function<Boolean, ClusterRequest<R>> requestFactory, Duration requestTimeout) throws IOException {
+      Function<Boolean, ClusterRequest<R>> requestFactory, Duration requestTimeout)
+      throws IOException {
     try {
-      return await(() -> masters.call(requestFactory.apply(false), requestTimeout, ELECTION_TIMEOUT));
+      return await(
+          () -> masters.call(requestFactory.apply(false), requestTimeout, ELECTION_TIMEOUT));
     } catch (ClusterException e) {
       if (e.code() != Code.NOT_LEADER && e.code() != Code.UNREACHABLE) {
         throw e;
@@ -106,14 +110,14 @@ public final class BlockingClusterClient {
   static <R> R await(EventLoop loop, Duration timeout, Supplier<CompletableFuture<R>> work)
       throws IOException {
     var result = new CompletableFuture<R>();
-    loop.execute(() -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+    loop.execute(
+        () -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
     try {
       return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw ClusterException.of(e);
     } catch (TimeoutException _) {
-      throw new ClusterException(
-          Code.UNREACHABLE, "the operation timed out; see the node's log");
+      throw new ClusterException(Code.UNREACHABLE, "the operation timed out; see the node's log");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for the cluster");

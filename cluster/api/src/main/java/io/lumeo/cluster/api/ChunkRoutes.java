@@ -4,8 +4,8 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,13 +23,14 @@ public record ChunkRoutes(BlockingClusterClient calls) {
   /// The result of verifying each current replica of a chunk.
   ///
   /// @param repairing whether a replica is missing, damaged or unreachable; the leader repairs or
-  ///     replaces it from the others
+  ///   replaces it from the others
   record ChunkRepairResult(long chunkId, boolean repairing, List<ReplicaCheckResult> replicas) {}
 
   /// One replica.
   ///
   /// @param failure why it could not be checked, or null
-  record ReplicaCheckResult(String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
+  record ReplicaCheckResult(
+      String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
 
   public List<ApiRoute> routes() {
     return List.of(
@@ -47,7 +48,9 @@ public record ChunkRoutes(BlockingClusterClient calls) {
             "/api/v1/chunks/{id}/repair",
             "Verify all replicas of a chunk and repair damaged ones.",
             ChunkRepairResult.class,
-            request -> repair(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))));
+            request ->
+                repair(
+                    RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))));
   }
 
   private ChunkPage list(RequestContext request) throws IOException {
@@ -55,7 +58,9 @@ public record ChunkRoutes(BlockingClusterClient calls) {
         request
             .query("node")
             .orElseThrow(() ->
-                new ClusterException(Code.INVALID, "the 'node' parameter is required, for example ?node=datanode-1"));
+                new ClusterException(
+                    Code.INVALID,
+                    "the 'node' parameter is required, for example ?node=datanode-1"));
     int limit = (int) request.number("limit", 1, PAGE_SIZE, PAGE_SIZE);
     long after = request.number("after", 0, Long.MAX_VALUE, 0);
     var chunks = calls.callLeader(new AdminRequest.ListChunks(node, after, limit)).chunks();
@@ -73,7 +78,8 @@ public record ChunkRoutes(BlockingClusterClient calls) {
       try {
         var address = NodeRoutes.datanode(status, node).status().address();
         var found = calls.callNode(address, new DatanodeRequest.VerifyReplica(id));
-        replicas.add(new ReplicaCheckResult(node, found.checkedBytes(), found.damagedBlocks(), null));
+        replicas.add(
+            new ReplicaCheckResult(node, found.checkedBytes(), found.damagedBlocks(), null));
       } catch (ClusterException e) {
         replicas.add(new ReplicaCheckResult(node, 0, 0, e.getMessage()));
       }

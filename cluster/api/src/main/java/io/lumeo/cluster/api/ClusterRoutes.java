@@ -25,7 +25,8 @@ public record ClusterRoutes(BlockingClusterClient calls) {
   /// The health of a cluster.
   ///
   /// @param asyncWalNodes the datanodes that may acknowledge a flush before it is on disk
-  record ClusterHealth(HealthState status, List<ProblemView> problems, List<String> asyncWalNodes) {}
+  record ClusterHealth(
+      HealthState status, List<ProblemView> problems, List<String> asyncWalNodes) {}
 
   /// The complete status of a cluster.
   ///
@@ -41,7 +42,8 @@ public record ClusterRoutes(BlockingClusterClient calls) {
 
   /// The progress of repair and rebalancing.
   ///
-  /// @param fullyReplicated whether every chunk has all its replicas and none is known to be damaged
+  /// @param fullyReplicated whether every chunk has all its replicas and none is known to be
+  ///   damaged
   record RecoveryStatus(
       boolean stale,
       boolean fullyReplicated,
@@ -104,7 +106,8 @@ public record ClusterRoutes(BlockingClusterClient calls) {
 
   private ApiResponse health() throws IOException {
     var health = health(calls.status());
-    return SnakeCaseJson.response(health).withStatus(health.status() == HealthState.UNAVAILABLE ? 503 : 200);
+    return SnakeCaseJson.response(health)
+        .withStatus(health.status() == HealthState.UNAVAILABLE ? 503 : 200);
   }
 
   private ClusterOverview status() throws IOException {
@@ -126,7 +129,11 @@ public record ClusterRoutes(BlockingClusterClient calls) {
     } else if (status.isHealthy()) {
       condition = HealthState.HEALTHY;
     }
-    var async = status.datanodeStats().stream().filter(DatanodeStats::asyncWal).map(DatanodeStats::node).toList();
+    var async =
+        status.datanodeStats().stream()
+            .filter(DatanodeStats::asyncWal)
+            .map(DatanodeStats::node)
+            .toList();
     return new ClusterHealth(
         condition, status.publicProblems().stream().map(ProblemView::of).toList(), async);
   }

@@ -7,9 +7,9 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +34,7 @@ public record DatanodeRoutes(
   /// @param added the names of new disks
   /// @param grown the disks whose capacity was increased
   /// @param changed the disks that were otherwise changed or removed, which takes effect at the
-  ///     next restart
+  ///   next restart
   public record DiskReloadResult(List<String> added, List<String> grown, List<String> changed) {}
 
   /// Reloads the disk configuration of a running datanode.

@@ -4,11 +4,11 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
+import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
 public record DirectoryRuleRoutes(BlockingClusterClient calls) {
   private static final String PATH = "/api/v1/rules";
   private static final String FOREVER = "forever";
-  private static final String PREFIX = "The path prefix, such as logs/; empty for all files. Required.";
-  private static final String CONFIRM = "Set to 1 to allow shorter retention of versions or deleted files.";
+  private static final String PREFIX =
+      "The path prefix, such as logs/; empty for all files. Required.";
+  private static final String CONFIRM =
+      "Set to 1 to allow shorter retention of versions or deleted files.";
 
   /// A [DirectoryRule] in the syntax of the request parameters.
   record DirectoryRuleResponse(
@@ -63,7 +65,8 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
             .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
             .withQuery("keep_trash", "Retention of deleted files.")
             .withQuery("replicas", "The number of replicas, 1 to 3.")
-            .withQuery("erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
+            .withQuery(
+                "erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
             .withQuery("erasure_coding_after", "How long a full segment stays replicated.")
             .withQuery("erasure_coding_min_bytes", "Smaller files stay replicated.")
             .withQuery("confirm", CONFIRM),
@@ -110,8 +113,8 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
     return calls.callLeader(new FileRequest.ListRules()).rules();
   }
 
-  private static void requireConfirmation(RequestContext request, DirectoryRule old, DirectoryRule rule)
-      throws IOException {
+  private static void requireConfirmation(
+      RequestContext request, DirectoryRule old, DirectoryRule rule) throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
           Code.REFUSED,
@@ -129,7 +132,8 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
                 Code.INVALID, "the 'prefix' parameter is required; leave it empty for all files"));
   }
 
-  private static @Nullable Duration durationParameter(RequestContext request, String name) throws ClusterException {
+  private static @Nullable Duration durationParameter(RequestContext request, String name)
+      throws ClusterException {
     var text = request.query(name).orElse(null);
     if (text == null) {
       return null;

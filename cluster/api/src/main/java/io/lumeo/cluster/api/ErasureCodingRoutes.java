@@ -3,8 +3,8 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,8 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
   /// @param rebuildable files with missing fragments that can be rebuilt from the others
   /// @param unavailable files, erasure-coded or not, that currently cannot be read or rebuilt
   /// @param next the `after` value for the next page; 0 on the last page
-  record RecoverabilityReport(List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
+  record RecoverabilityReport(
+      List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
 
   public List<ApiRoute> routes() {
     return List.of(
@@ -39,7 +40,9 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
             "/api/v1/chunks/{id}/ec-repair",
             "Verify a fragment and rebuild its damaged blocks from the others.",
             FileRequest.RepairFragmentReply.class,
-            request -> repair(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))),
+            request ->
+                repair(
+                    RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))),
         SnakeCaseJson.route(
                 "POST",
                 "/api/v1/recovery/erasure-code",

@@ -6,16 +6,16 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ApiRoute;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.time.Instant;
@@ -88,7 +88,9 @@ public final class FileMetadataRoutes {
                 "Delete a file by its latest version, following its directory rule.",
                 FileVersion.class,
                 this::delete)
-            .withQuery("purge", "Set to 1 to delete this version permanently, even if it is not the latest."));
+            .withQuery(
+                "purge",
+                "Set to 1 to delete this version permanently, even if it is not the latest."));
     routes.add(
         SnakeCaseJson.route(
             "POST",
@@ -119,8 +121,8 @@ public final class FileMetadataRoutes {
         Stream.of(FileQuery.Scope.values())
             .filter(each -> JsonRecordMapper.enumName(each).equals(scopeName))
             .findAny()
-            .orElseThrow(
-                () -> new ClusterException(Code.INVALID, "'scope' must be current, versions or trash"));
+            .orElseThrow(() ->
+                new ClusterException(Code.INVALID, "'scope' must be current, versions or trash"));
     var query =
         new FileQuery(
             scope,
@@ -146,7 +148,7 @@ public final class FileMetadataRoutes {
           ? new ClusterException(
               Code.NOT_LEADER,
               ("file %d was not found, but this master has no quorum and may be out of"
-                  + " date; retry when the other masters are running")
+                      + " date; retry when the other masters are running")
                   .formatted(id))
           : FileVersion.notFound(id);
     }
@@ -180,7 +182,8 @@ public final class FileMetadataRoutes {
     if (request.number("purge", 0, 1, 0) == 1) {
       calls.applyChange(new FileChange.Purge(file.id()));
     } else if (file.latest() && !file.deleteMarker()) {
-      calls.applyChange(new FileChange.Delete(file.path(), new FilePrecondition.HasEtag(file.etag())));
+      calls.applyChange(
+          new FileChange.Delete(file.path(), new FilePrecondition.HasEtag(file.etag())));
     } else {
       throw new ClusterException(
           Code.STALE,
@@ -203,7 +206,8 @@ public final class FileMetadataRoutes {
 
   /// 307 keeps the method and the body.
   private ApiResponse redirect(RequestContext request) throws IOException {
-    var gateways = calls.status().gateways().stream().filter(ClusterStatus.GatewayInfo::up).toList();
+    var gateways =
+        calls.status().gateways().stream().filter(ClusterStatus.GatewayInfo::up).toList();
     if (gateways.isEmpty()) {
       throw new ClusterException(
           Code.FAILED,
@@ -211,7 +215,8 @@ public final class FileMetadataRoutes {
           RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
-    var scheme = request.caller().via() == CallerIdentity.AuthMethod.CERTIFICATE ? "https://" : "http://";
+    var scheme =
+        request.caller().via() == CallerIdentity.AuthMethod.CERTIFICATE ? "https://" : "http://";
     return ApiResponse.noContent()
         .withStatus(307)
         .withHeader("Location", scheme + gateway.address() + request.target());

@@ -6,15 +6,15 @@ import io.lumeo.cluster.files.EtagCalculator;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
-import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.RequestContext;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,8 +30,7 @@ public final class FileTransferRoutes {
   private static final String PATH = "The path of the file. Required.";
   private static final String MD5 = "Hex MD5 of the body; nothing is stored on a mismatch.";
   private static final String METADATA = "A JSON object of strings to store with the file.";
-  private static final String REPLACE =
-      "Set to 1 to overwrite an existing file.";
+  private static final String REPLACE = "Set to 1 to overwrite an existing file.";
   private static final Pattern RANGE = Pattern.compile("bytes=(\\d{0,18})-(\\d{0,18})");
 
   /// Handles a request using a file store.
@@ -71,7 +70,8 @@ public final class FileTransferRoutes {
                 "POST",
                 "/api/v1/uploads",
                 "Start a multipart upload.",
-                toAction.apply((files, it) -> SnakeCaseJson.response(files.beginUpload(path(it), metadata(it)))))
+                toAction.apply((files, it) ->
+                    SnakeCaseJson.response(files.beginUpload(path(it), metadata(it)))))
             .produces(BodyType.one(MultipartUpload.class))
             .withQuery("path", PATH)
             .withQuery("metadata", METADATA),
@@ -109,7 +109,8 @@ public final class FileTransferRoutes {
     return RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE);
   }
 
-  private static ApiResponse put(VersionedFileStore files, RequestContext request) throws IOException {
+  private static ApiResponse put(VersionedFileStore files, RequestContext request)
+      throws IOException {
     var length = request.headers().find("content-length").orElse("0");
     long expectedBytes = RequestContext.parseNumber("Content-Length", length, 0, Long.MAX_VALUE);
     return SnakeCaseJson.response(
@@ -117,7 +118,8 @@ public final class FileTransferRoutes {
             path(request), body(request), expectedBytes, metadata(request), precondition(request)));
   }
 
-  private static ApiResponse content(VersionedFileStore files, RequestContext request) throws IOException {
+  private static ApiResponse content(VersionedFileStore files, RequestContext request)
+      throws IOException {
     long id = id(request);
     var file =
         files
@@ -149,7 +151,8 @@ public final class FileTransferRoutes {
         .withHeader("Content-Range", "bytes %d-%d/%d".formatted(first, end - 1, size));
   }
 
-  private static ApiResponse bytes(VersionedFileStore files, FileVersion file, long offset, long lengthBytes) {
+  private static ApiResponse bytes(
+      VersionedFileStore files, FileVersion file, long offset, long lengthBytes) {
     return ApiResponse.streaming(
             BYTES,
             lengthBytes,
@@ -162,38 +165,47 @@ public final class FileTransferRoutes {
         .withHeader("Accept-Ranges", "bytes");
   }
 
-  private static ApiResponse putPart(VersionedFileStore files, RequestContext request) throws IOException {
-    int number = (int) RequestContext.parseNumber("number", request.pathParam("number"), 1, MultipartUpload.MAX_PARTS);
+  private static ApiResponse putPart(VersionedFileStore files, RequestContext request)
+      throws IOException {
+    int number =
+        (int)
+            RequestContext.parseNumber(
+                "number", request.pathParam("number"), 1, MultipartUpload.MAX_PARTS);
     return SnakeCaseJson.response(files.putPart(id(request), number, body(request), () -> ""));
   }
 
-  private static ApiResponse complete(VersionedFileStore files, RequestContext request) throws IOException {
-    long count = RequestContext.parseNumber("parts", request.query("parts").orElse(""), 1, MultipartUpload.MAX_PARTS);
+  private static ApiResponse complete(VersionedFileStore files, RequestContext request)
+      throws IOException {
+    long count =
+        RequestContext.parseNumber(
+            "parts", request.query("parts").orElse(""), 1, MultipartUpload.MAX_PARTS);
     var parts = files.parts(id(request)).stream().filter(part -> part.number() <= count).toList();
     if (parts.size() < count) {
       throw new ClusterException(
           Code.INVALID,
-          "only %d of the %d parts have been uploaded; upload the rest".formatted(parts.size(), count));
+          "only %d of the %d parts have been uploaded; upload the rest"
+              .formatted(parts.size(), count));
     }
     return SnakeCaseJson.response(
         files.completeUpload(id(request), parts, Map.of(), precondition(request)));
   }
 
-  private static ApiResponse abort(VersionedFileStore files, RequestContext request) throws IOException {
+  private static ApiResponse abort(VersionedFileStore files, RequestContext request)
+      throws IOException {
     var progress = progress(files, id(request));
     files.abortUpload(id(request));
     return SnakeCaseJson.response(progress);
   }
 
   private static UploadProgress progress(VersionedFileStore files, long id) throws IOException {
-    return new UploadProgress(files.upload(id).orElseThrow(() -> MultipartUpload.notFound(id)), files.parts(id));
+    return new UploadProgress(
+        files.upload(id).orElseThrow(() -> MultipartUpload.notFound(id)), files.parts(id));
   }
 
   private static String path(RequestContext request) throws ClusterException {
     return request
         .query("path")
-        .orElseThrow(
-            () -> new ClusterException(Code.INVALID, "the 'path' parameter is required"));
+        .orElseThrow(() -> new ClusterException(Code.INVALID, "the 'path' parameter is required"));
   }
 
   private static InputStream body(RequestContext request) throws IOException {
@@ -202,7 +214,9 @@ public final class FileTransferRoutes {
   }
 
   private static FilePrecondition precondition(RequestContext request) throws IOException {
-    return request.number("replace", 0, 1, 0) == 1 ? FilePrecondition.NONE : new FilePrecondition.Absent();
+    return request.number("replace", 0, 1, 0) == 1
+        ? FilePrecondition.NONE
+        : new FilePrecondition.Absent();
   }
 
   private static Map<String, String> metadata(RequestContext request) throws IOException {

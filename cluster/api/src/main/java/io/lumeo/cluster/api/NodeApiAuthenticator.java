@@ -1,10 +1,10 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import java.util.List;
@@ -37,14 +37,16 @@ record NodeApiAuthenticator(PeerIdentity peer, List<String> trustedAddresses) {
   /// Rejects requests from web pages, which inherit the browser's address and certificate. `Origin`
   /// identifies their writes and `Sec-Fetch-Site` their reads, which matter too: a heap profile
   /// pauses the node.
-  private Optional<CallerIdentity> administrator(CallerIdentity.AuthMethod via, HttpServerRequest request) {
+  private Optional<CallerIdentity> administrator(
+      CallerIdentity.AuthMethod via, HttpServerRequest request) {
     var headers = request.headers();
     boolean isFromPage =
         headers.find("Origin").isPresent()
             || !headers.find("Sec-Fetch-Site").orElse("none").equals("none");
     return isFromPage
         ? Optional.empty()
-        : Optional.of(new CallerIdentity(peer.id(), UserRole.ADMINISTRATOR, via, request.address()));
+        : Optional.of(
+            new CallerIdentity(peer.id(), UserRole.ADMINISTRATOR, via, request.address()));
   }
 
   private static HttpProblemException denied() {

@@ -6,17 +6,17 @@ import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.OpenApiGenerator;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.http.UserRole;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.OpenApiGenerator;
 import io.lumeo.http.RequestRouter;
-import io.lumeo.http.BodyType;
 import io.lumeo.http.SlowRequestLog;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,8 +31,8 @@ import java.util.concurrent.Semaphore;
 /// Serves a node's REST API on the HTTP connections accepted by its cluster port. It adds the
 /// routes common to all nodes: slow requests, profiles and the OpenAPI description.
 ///
-/// Every route requires an administrator unless it is [public][ApiRoute#permitAll]. A public route must be
-/// read-only and must not reveal volume or file names. Thread-safe.
+/// Every route requires an administrator unless it is [public][ApiRoute#permitAll]. A public route
+/// must be read-only and must not reveal volume or file names. Thread-safe.
 public final class NodeApiServer implements NodeHttpConnection.Server, AutoCloseable {
   /// Concurrent requests of unauthenticated clients. Each holds a thread and gives the event loop
   /// work, also after its connection has ended.
@@ -55,7 +55,8 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
   ///
   /// @param trustedAddresses IP addresses that are granted administrator access
   /// @param log records changes and all file requests
-  public NodeApiServer(PeerIdentity node, List<ApiRoute> routes, List<String> trustedAddresses, RequestLog log) {
+  public NodeApiServer(
+      PeerIdentity node, List<ApiRoute> routes, List<String> trustedAddresses, RequestLog log) {
     this(node, routes, trustedAddresses, log, HttpLimits.DEFAULT);
   }
 
@@ -104,7 +105,9 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
       long startNanos = System.nanoTime();
       var reply = service.handle(from, request);
       var kind = request.getClass().getSimpleName();
-      var _ = reply.whenComplete((_, _) -> slow.record(HttpServerRequest::newId, "RPC", kind, startNanos));
+      var _ =
+          reply.whenComplete(
+              (_, _) -> slow.record(HttpServerRequest::newId, "RPC", kind, startNanos));
       return reply;
     };
   }
@@ -149,7 +152,9 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
 
     // A refused client is logged as anonymous, since a browser may have lent its certificate.
     var name =
-        (peer.role() == PeerIdentity.Role.ANONYMOUS ? "address" : JsonRecordMapper.enumName(peer.role()))
+        (peer.role() == PeerIdentity.Role.ANONYMOUS
+                ? "address"
+                : JsonRecordMapper.enumName(peer.role()))
             + " "
             + peer.id();
     var details =
@@ -170,10 +175,12 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
     return response;
   }
 
-  private ApiResponse runAnonymously(RequestRouter.RouteMatch match, HttpServerRequest request) throws IOException {
+  private ApiResponse runAnonymously(RequestRouter.RouteMatch match, HttpServerRequest request)
+      throws IOException {
     if (!anonymousPermits.tryAcquire()) {
       throw new HttpProblemException(
-          ProblemCode.FAILED, "too many anonymous requests; try again or authenticate as an administrator");
+          ProblemCode.FAILED,
+          "too many anonymous requests; try again or authenticate as an administrator");
     }
     try {
       return run(match, request, CallerIdentity.anonymous(request.address()));
@@ -182,7 +189,9 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
     }
   }
 
-  private static ApiResponse run(RequestRouter.RouteMatch match, HttpServerRequest request, CallerIdentity caller) throws IOException {
+  private static ApiResponse run(
+      RequestRouter.RouteMatch match, HttpServerRequest request, CallerIdentity caller)
+      throws IOException {
     match.route().authorize(caller, request.rawPath());
     return match.route().handle(match.call(request, caller));
   }

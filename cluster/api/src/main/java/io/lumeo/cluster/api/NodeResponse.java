@@ -46,13 +46,15 @@ record NodeResponse(
       var state = state(status, !masters.silent().contains(master.node()));
       boolean isLeader = !status.stale() && master.node().equals(masters.leader());
       nodes.add(
-          new NodeResponse(master.node(), PeerIdentity.Role.MASTER, master.address(), state, isLeader, null));
+          new NodeResponse(
+              master.node(), PeerIdentity.Role.MASTER, master.address(), state, isLeader, null));
     }
     status.datanodes().forEach(datanode -> nodes.add(of(status, datanode)));
     for (var gateway : status.gateways()) {
       var state = state(status, gateway.up());
       nodes.add(
-          new NodeResponse(gateway.node(), PeerIdentity.Role.GATEWAY, gateway.address(), state, false, null));
+          new NodeResponse(
+              gateway.node(), PeerIdentity.Role.GATEWAY, gateway.address(), state, false, null));
     }
     return nodes;
   }
@@ -80,7 +82,8 @@ record NodeResponse(
             datanode.space(),
             reported.disks());
     var state = state(cluster, datanode.up());
-    return new NodeResponse(reported.node(), PeerIdentity.Role.DATANODE, reported.address(), state, false, storage);
+    return new NodeResponse(
+        reported.node(), PeerIdentity.Role.DATANODE, reported.address(), state, false, storage);
   }
 
   private static State state(ClusterStatus cluster, boolean up) {

@@ -124,7 +124,8 @@ public record NodeRoutes(BlockingClusterClient calls) {
     if (calls.isSelf(known.address())) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s cannot revoke its own certificate; send the request to another master".formatted(node));
+          "%s cannot revoke its own certificate; send the request to another master"
+              .formatted(node));
     }
     calls.callLeader(
         known.role() == PeerIdentity.Role.MASTER
@@ -141,7 +142,6 @@ public record NodeRoutes(BlockingClusterClient calls) {
         .findFirst()
         .orElseThrow(() ->
             new ClusterException(
-                Code.NOT_FOUND,
-                "datanode %s does not exist; see /api/v1/nodes".formatted(node)));
+                Code.NOT_FOUND, "datanode %s does not exist; see /api/v1/nodes".formatted(node)));
   }
 }

@@ -31,8 +31,10 @@ final class PprofWriter {
   private final Map<List<Long>, SampleValues> samples = new LinkedHashMap<>();
 
   PprofWriter(String countName, String countUnit, String amountName, String amountUnit) {
-    profile.put(SAMPLE_TYPE, new ProtobufMessage().put(1, string(countName)).put(2, string(countUnit)));
-    profile.put(SAMPLE_TYPE, new ProtobufMessage().put(1, string(amountName)).put(2, string(amountUnit)));
+    profile.put(
+        SAMPLE_TYPE, new ProtobufMessage().put(1, string(countName)).put(2, string(countUnit)));
+    profile.put(
+        SAMPLE_TYPE, new ProtobufMessage().put(1, string(amountName)).put(2, string(amountUnit)));
   }
 
   /// Adds to the values of a stack, whose innermost frame is the first.

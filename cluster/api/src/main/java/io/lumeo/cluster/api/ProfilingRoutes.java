@@ -56,7 +56,9 @@ final class ProfilingRoutes {
           var stack = event.getStackTrace();
           if (stack != null) {
             profile.add(
-                stack.getFrames().stream().map(ProfilingRoutes::frame).toList(), 1, PERIOD.toNanos());
+                stack.getFrames().stream().map(ProfilingRoutes::frame).toList(),
+                1,
+                PERIOD.toNanos());
           }
         });
     return ApiResponse.of(200, MEDIA_TYPE, profile.gzipped(duration));

@@ -3,9 +3,9 @@ package io.lumeo.cluster.api;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.BodyType;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Serializes node API responses with [JsonRecordMapper], converting component names to `snake_case`. Map
-/// keys are data and are not converted.
+/// Serializes node API responses with [JsonRecordMapper], converting component names to
+/// `snake_case`. Map keys are data and are not converted.
 public final class SnakeCaseJson {
   private static final Pattern WORD_BOUNDARY = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])");
 
@@ -39,7 +39,8 @@ public final class SnakeCaseJson {
 
   /// A response with status 200 and the record on one line.
   public static ApiResponse response(Record item) {
-    var line = Json.writeString(renameFields(JsonRecordMapper.toTree(item), item.getClass())) + "\n";
+    var line =
+        Json.writeString(renameFields(JsonRecordMapper.toTree(item), item.getClass())) + "\n";
     return ApiResponse.of(200, "application/json", line.getBytes(StandardCharsets.UTF_8));
   }
 

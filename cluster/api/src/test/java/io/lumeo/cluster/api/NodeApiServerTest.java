@@ -9,11 +9,11 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -33,8 +33,10 @@ import org.junit.jupiter.api.Test;
 class NodeApiServerTest {
   private static final PeerIdentity NODE = new PeerIdentity(PeerIdentity.Role.MASTER, "m");
   private static final PeerIdentity ADMIN = new PeerIdentity(PeerIdentity.Role.ADMIN, "alice");
-  private static final PeerIdentity TRUSTED = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "10.0.0.1");
-  private static final PeerIdentity UNAUTHENTICATED = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "10.0.0.2");
+  private static final PeerIdentity TRUSTED =
+      new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "10.0.0.1");
+  private static final PeerIdentity UNAUTHENTICATED =
+      new PeerIdentity(PeerIdentity.Role.ANONYMOUS, "10.0.0.2");
 
   private record Echo(String fileName, Map<String, String> userData) {}
 
@@ -76,7 +78,8 @@ class NodeApiServerTest {
               .permitAll());
 
   private final List<RequestLog.Entry> logged = new ArrayList<>();
-  private final NodeApiServer server = new NodeApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add);
+  private final NodeApiServer server =
+      new NodeApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add);
 
   @Test
   void onlyAdministratorsAndTrustedAddressesAreAuthorized() throws IOException {
@@ -90,7 +93,9 @@ class NodeApiServerTest {
     assertThat(
             List.of(
                 ask(UNAUTHENTICATED, put.formatted("localhost", "")),
-                ask(new PeerIdentity(PeerIdentity.Role.GATEWAY, TRUSTED.id()), put.formatted("localhost", "")),
+                ask(
+                    new PeerIdentity(PeerIdentity.Role.GATEWAY, TRUSTED.id()),
+                    put.formatted("localhost", "")),
                 ask(TRUSTED, put.formatted("rebound.example", "")),
                 ask(TRUSTED, put.formatted("localhost", "Origin: http://page.example\r\n")),
                 ask(ADMIN, put.formatted("lumeo", "Origin: null\r\n")),
@@ -201,7 +206,9 @@ class NodeApiServerTest {
           return ApiResponse.of(200, "text/plain", "".getBytes(StandardCharsets.UTF_8));
         };
     var route =
-        ApiRoute.of("GET", "/busy", "Asks again.", nested).produces(BodyType.other("text/plain")).permitAll();
+        ApiRoute.of("GET", "/busy", "Asks again.", nested)
+            .produces(BodyType.other("text/plain"))
+            .permitAll();
     busy.set(new NodeApiServer(NODE, List.of(route), List.of(), _ -> {}));
 
     ask(busy.get(), UNAUTHENTICATED, get);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// for a hole where the parent has data.
 ///
 /// @param parent the extent in the same backup that supplies the blocks without an entry, or 0 if
-///     those are holes
+///   those are holes
 public record BackupExtent(long pid, long generation, long parent, @Nullable ReplicaLabel label) {
   static final String DIRECTORY = "extents";
 

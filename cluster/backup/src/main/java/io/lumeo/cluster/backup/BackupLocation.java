@@ -59,9 +59,9 @@ public final class BackupLocation implements Closeable {
   /// Creates a backup atomically and durably.
   ///
   /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another data backup is
-  ///     running, `BUSY` if a volume cannot be flushed
+  ///   running, `BUSY` if a volume cannot be flushed
   /// @throws StorageException.Failed if an extent is unreadable, unless it is a fragment that the
-  ///     rest of its stripe can rebuild
+  ///   rest of its stripe can rebuild
   public BackupSummary create(BackupKind kind, AdminClient admin, ProgressMonitor progress)
       throws IOException {
     requireNotABackup();
@@ -82,7 +82,8 @@ public final class BackupLocation implements Closeable {
   private void requireNotABackup() throws StorageException {
     if (selected != null) {
       throw new StorageException.InvalidArgument(
-          "%s is a single backup or file; specify the directory that holds the backups".formatted(this));
+          "%s is a single backup or file; specify the directory that holds the backups"
+              .formatted(this));
     }
   }
 

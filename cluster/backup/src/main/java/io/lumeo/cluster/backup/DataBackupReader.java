@@ -45,7 +45,8 @@ public final class DataBackupReader {
     this.name = name;
     location = store.locationOf(name);
     contents = store.contents(name);
-    for (var line : new String(bytes(CHECKSUM_FILE), StandardCharsets.ISO_8859_1).lines().toList()) {
+    for (var line :
+        new String(bytes(CHECKSUM_FILE), StandardCharsets.ISO_8859_1).lines().toList()) {
       var checksum = CHECKSUM_LINE.matcher(line);
       if (!checksum.matches()) {
         throw damaged(CHECKSUM_FILE);
@@ -147,7 +148,9 @@ public final class DataBackupReader {
   /// Returns a file's checksum if the file exists and matches it.
   Optional<String> verifiedChecksum(String file) throws IOException {
     var checksum = checksums.get(file);
-    return checksum != null && contents.matchesChecksum(file, checksum) ? Optional.of(checksum) : Optional.empty();
+    return checksum != null && contents.matchesChecksum(file, checksum)
+        ? Optional.of(checksum)
+        : Optional.empty();
   }
 
   private byte[] bytes(String file) throws IOException {

@@ -51,7 +51,11 @@ final class DataBackupWriter {
   private long copiedBytes;
 
   private DataBackupWriter(
-      AdminClient admin, BackupStore store, BackupStore.PendingBackup pending, String id, ProgressMonitor progress) {
+      AdminClient admin,
+      BackupStore store,
+      BackupStore.PendingBackup pending,
+      String id,
+      ProgressMonitor progress) {
     this.admin = admin;
     this.store = store;
     this.pending = pending;
@@ -94,7 +98,11 @@ final class DataBackupWriter {
           return backup;
         }
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "cannot use {0} as the base of an incremental backup: {1}", store.locationOf(name), e.getMessage());
+        LOG.log(
+            Level.WARNING,
+            "cannot use {0} as the base of an incremental backup: {1}",
+            store.locationOf(name),
+            e.getMessage());
       }
     }
     return null;
@@ -123,7 +131,8 @@ final class DataBackupWriter {
             .filter(it -> it.generation() == extent.generation())
             .filter(it -> previous.parent(it).stream().allMatch(this::isSaved))
             .orElse(null);
-    var checksum = before == null ? Optional.<String>empty() : previous.verifiedChecksum(before.file());
+    var checksum =
+        before == null ? Optional.<String>empty() : previous.verifiedChecksum(before.file());
     if (before == null || checksum.isEmpty() || !pending.link(previous.name(), before.file())) {
       return false;
     }
@@ -159,7 +168,8 @@ final class DataBackupWriter {
     for (var source : sources) {
       try {
         var written =
-            new ExtentDownloader(admin, source.address(), extent, this::keepAlive).downloadTo(pending, parent);
+            new ExtentDownloader(admin, source.address(), extent, this::keepAlive)
+                .downloadTo(pending, parent);
         add(written.extent(), written.sha256());
         copiedBytes += written.sizeBytes();
         return;
@@ -193,10 +203,13 @@ final class DataBackupWriter {
 
   private BackupSummary finish(MetadataBackupImage saved) throws IOException {
     var files = saved.files();
-    files.put(DataBackupReader.MANIFEST, Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
+    files.put(
+        DataBackupReader.MANIFEST,
+        Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
     files.forEach((name, bytes) -> checksums.put(name, Sha256.hex(bytes)));
     var lines = new StringBuilder();
-    checksums.forEach((name, checksum) -> lines.append(checksum).append("  ").append(name).append('\n'));
+    checksums.forEach(
+        (name, checksum) -> lines.append(checksum).append("  ").append(name).append('\n'));
     files.put(DataBackupReader.CHECKSUM_FILE, lines.toString().getBytes(StandardCharsets.US_ASCII));
     for (var file : files.entrySet()) {
       pending.write(file.getKey(), out -> out.write(file.getValue()));

@@ -18,7 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Downloads a frozen extent from one datanode into a backup file.
-record ExtentDownloader(AdminClient admin, String address, ExtentMetadata extent, KeepAlive keepAlive) {
+record ExtentDownloader(
+    AdminClient admin, String address, ExtentMetadata extent, KeepAlive keepAlive) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /// Called before each block: on a slow link, one extent can take longer than the masters' backup
@@ -33,12 +34,14 @@ record ExtentDownloader(AdminClient admin, String address, ExtentMetadata extent
   /// Writes only the difference from `parent` if the datanode also holds that.
   ///
   /// @throws ClusterException if the download fails; no file is left behind
-  DownloadResult downloadTo(BackupStore.PendingBackup backup, @Nullable BackupExtent parent) throws IOException {
+  DownloadResult downloadTo(BackupStore.PendingBackup backup, @Nullable BackupExtent parent)
+      throws IOException {
     long pid = extent.pid();
     var mapped =
         call(new DatanodeRequest.GetAllocation(pid, extent.generation(), DatanodeRequest.CLOSED))
             .toBitSet();
-    var label = call(new DatanodeRequest.InspectReplicas(List.of(pid))).replicas().getFirst().label();
+    var label =
+        call(new DatanodeRequest.InspectReplicas(List.of(pid))).replicas().getFirst().label();
     var differing = parent == null ? null : differenceTo(parent);
     var saved =
         new BackupExtent(

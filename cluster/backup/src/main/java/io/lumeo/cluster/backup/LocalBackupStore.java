@@ -80,7 +80,8 @@ record LocalBackupStore(Path directory) implements BackupStore {
 
   /// Renames each backup first, so that a partially deleted one never appears complete.
   @Override
-  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException {
+  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress)
+      throws IOException {
     var expired = directory.resolve("expired_" + kind.prefix());
     BackupDirectories.delete(expired);
     for (var name : names) {

@@ -54,7 +54,8 @@ final class MetadataArchive {
 
   /// Entry names are never used as file system paths.
   static MetadataBackupImage unpack(byte[] archive, String location) throws IOException {
-    var damaged = "%s is damaged or is not a metadata backup; use another backup".formatted(location);
+    var damaged =
+        "%s is damaged or is not a metadata backup; use another backup".formatted(location);
     var files = new HashMap<String, byte[]>();
     try (var tar = new GZIPInputStream(new ByteArrayInputStream(archive))) {
       for (int left = MAX_FILES; left > 0; left--) {

@@ -43,7 +43,8 @@ public final class MetadataBackupImage {
   /// Describes a backup. Operators may edit it to restore with different masters.
   ///
   /// @param cluster the cluster UUID
-  public record BackupDescriptor(String cluster, Instant takenAt, List<ReplicatedLog.RaftMember> masters) {}
+  public record BackupDescriptor(
+      String cluster, Instant takenAt, List<ReplicatedLog.RaftMember> masters) {}
 
   /// Reads the files of a backup by relative path.
   interface FileSource {
@@ -54,7 +55,8 @@ public final class MetadataBackupImage {
   private final byte[] image;
   private final ClusterState state = new ClusterState(ExtentGeometry.STANDARD);
 
-  private MetadataBackupImage(BackupDescriptor description, byte[] image, Object source) throws IOException {
+  private MetadataBackupImage(BackupDescriptor description, byte[] image, Object source)
+      throws IOException {
     this.description = description;
     this.image = image;
     try {
@@ -90,7 +92,8 @@ public final class MetadataBackupImage {
   }
 
   static MetadataBackupImage of(FileSource backup, String location) throws IOException {
-    return new MetadataBackupImage(describe(backup, location), backup.read(DIRECTORY + "/" + STATE), location);
+    return new MetadataBackupImage(
+        describe(backup, location), backup.read(DIRECTORY + "/" + STATE), location);
   }
 
   static BackupDescriptor describe(FileSource backup, String location) throws IOException {
@@ -102,7 +105,8 @@ public final class MetadataBackupImage {
   }
 
   /// Fetches the state from the leader; see [AdminRequest.Backup].
-  static MetadataBackupImage fetch(AdminClient admin, String id, boolean freeze) throws IOException {
+  static MetadataBackupImage fetch(AdminClient admin, String id, boolean freeze)
+      throws IOException {
     var status = admin.call(new AdminRequest.GetStatus(false));
     var description =
         new BackupDescriptor(
@@ -116,7 +120,8 @@ public final class MetadataBackupImage {
       part = admin.call(request, REQUEST_TIMEOUT, REQUEST_TIMEOUT.multipliedBy(2));
       image.writeBytes(part.bytes().toArray(ValueLayout.JAVA_BYTE));
     } while (image.size() < part.totalBytes());
-    return new MetadataBackupImage(description, image.toByteArray(), "the state received from the leader");
+    return new MetadataBackupImage(
+        description, image.toByteArray(), "the state received from the leader");
   }
 
   public BackupDescriptor description() {

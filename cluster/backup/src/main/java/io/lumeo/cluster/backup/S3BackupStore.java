@@ -2,10 +2,10 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.buckets.DirectoryBackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.DirectoryBackupIndex;
 import io.lumeo.copies.buckets.DirectoryBackupIndex.FilePiece;
+import io.lumeo.copies.buckets.DirectoryBackupRepository;
 import io.lumeo.copies.buckets.ObjectStore;
 import io.lumeo.copies.buckets.S3ObjectStore;
 import io.lumeo.storage.StorageSystemException;
@@ -47,7 +47,8 @@ final class S3BackupStore implements BackupStore {
   private S3BackupStore(S3ObjectStore objects) {
     this.objects = objects;
     directories =
-        new DirectoryBackupRepository(objects, InstantSource.system(), RandomGenerator.getDefault());
+        new DirectoryBackupRepository(
+            objects, InstantSource.system(), RandomGenerator.getDefault());
   }
 
   static S3BackupStore open(String url, Function<String, Optional<String>> environment)
@@ -69,7 +70,9 @@ final class S3BackupStore implements BackupStore {
   public List<String> names(BackupKind kind) throws IOException {
     return switch (kind) {
       case METADATA ->
-          call(() -> objects.list(kind.prefix())).stream().map(ObjectStore.ObjectSummary::key).toList();
+          call(() -> objects.list(kind.prefix())).stream()
+              .map(ObjectStore.ObjectSummary::key)
+              .toList();
       case DATA -> call(directories::names);
     };
   }
@@ -82,7 +85,8 @@ final class S3BackupStore implements BackupStore {
   @Override
   public byte[] readArchive(String name) throws IOException {
     return call(() -> objects.get(name, MAX_ARCHIVE_BYTES))
-        .orElseThrow(() -> new StorageException.NotFound("%s does not contain %s".formatted(location(), name)));
+        .orElseThrow(() ->
+            new StorageException.NotFound("%s does not contain %s".formatted(location(), name)));
   }
 
   @Override
@@ -98,7 +102,8 @@ final class S3BackupStore implements BackupStore {
   }
 
   @Override
-  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException {
+  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress)
+      throws IOException {
     switch (kind) {
       case METADATA -> {
         for (var name : names) {
@@ -174,7 +179,8 @@ final class S3BackupStore implements BackupStore {
       var sizes = stored;
       var pieces = index.files().get(file);
       return pieces != null
-          && pieces.stream().allMatch(it -> sizes.getOrDefault(it.checksum(), -1L) == it.sizeBytes());
+          && pieces.stream()
+              .allMatch(it -> sizes.getOrDefault(it.checksum(), -1L) == it.sizeBytes());
     }
 
     private List<FilePiece> pieces(String file) throws NoSuchFileException {

@@ -47,7 +47,8 @@ class DataBackupReaderTest {
         draft.write(file.getKey(), out -> out.write(file.getValue()));
         checksums.append(Sha256.hex(file.getValue()) + "  " + file.getKey() + "\n");
       }
-      draft.write(DataBackupReader.CHECKSUM_FILE, out -> out.write(checksums.toString().getBytes(UTF_8)));
+      draft.write(
+          DataBackupReader.CHECKSUM_FILE, out -> out.write(checksums.toString().getBytes(UTF_8)));
       draft.publish("backup");
     }
     backup = new DataBackupReader(store, "backup");

@@ -34,7 +34,8 @@ class LocalBackupStoreTest {
         draft.publish("new");
       }
       store.delete(BackupKind.DATA, List.of("old"), ProgressMonitor.none());
-      assertThat(store.contents("new").matchesChecksum("file", Sha256.hex(new byte[] {1}))).isTrue();
+      assertThat(store.contents("new").matchesChecksum("file", Sha256.hex(new byte[] {1})))
+          .isTrue();
     }
   }
 }

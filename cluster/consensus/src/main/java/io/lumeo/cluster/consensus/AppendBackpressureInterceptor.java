@@ -8,8 +8,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
-/// A gRPC interceptor that withholds the leader's entries from a follower while its [RaftLogSizeLimiter]
-/// rejects them.
+/// A gRPC interceptor that withholds the leader's entries from a follower while its
+/// [RaftLogSizeLimiter] rejects them.
 ///
 /// Ratis has no backpressure signal, and an unresponsive follower would cause elections. The
 /// request is therefore passed on without entries and with a nonexistent previous entry. Raft's

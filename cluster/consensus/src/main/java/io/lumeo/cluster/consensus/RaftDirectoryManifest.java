@@ -54,7 +54,8 @@ final class RaftDirectoryManifest {
     }
     var files = files();
     for (var each : files) {
-      if (each.endsWith(MEMBERS) && files.stream().noneMatch(coversIndex(lastConfigurationIndex(each)))) {
+      if (each.endsWith(MEMBERS)
+          && files.stream().noneMatch(coversIndex(lastConfigurationIndex(each)))) {
         throw new StorageException.Damaged(
             "the end of the log in %s is missing".formatted(directory));
       }
@@ -111,7 +112,8 @@ final class RaftDirectoryManifest {
     }
     var listed = directory.resolve(fields.group(2));
     if (Files.notExists(listed)) {
-      throw new StorageException.Damaged("%s is missing but is listed in %s".formatted(listed, file));
+      throw new StorageException.Damaged(
+          "%s is missing but is listed in %s".formatted(listed, file));
     }
     if (!fields.group(1).equals(ANY_CONTENT) && !fields.group(1).equals(checksum(listed))) {
       throw new StorageException.Damaged(
@@ -125,8 +127,7 @@ final class RaftDirectoryManifest {
     try {
       return LogEntryProto.parseFrom(Files.readAllBytes(members)).getIndex();
     } catch (InvalidProtocolBufferException e) {
-      throw new StorageException.Damaged(
-          "cannot read %s: %s".formatted(members, e.getMessage()));
+      throw new StorageException.Damaged("cannot read %s: %s".formatted(members, e.getMessage()));
     }
   }
 

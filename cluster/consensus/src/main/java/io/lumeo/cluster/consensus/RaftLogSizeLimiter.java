@@ -40,7 +40,8 @@ final class RaftLogSizeLimiter {
   private volatile boolean snapshotsFailing;
 
   /// @param requestSnapshot must not block
-  RaftLogSizeLimiter(long maxBytes, Supplier<RaftServer.Division> division, Runnable requestSnapshot) {
+  RaftLogSizeLimiter(
+      long maxBytes, Supplier<RaftServer.Division> division, Runnable requestSnapshot) {
     this.maxBytes = maxBytes;
     this.division = division;
     this.requestSnapshot = requestSnapshot;

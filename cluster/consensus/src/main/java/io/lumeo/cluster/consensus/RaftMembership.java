@@ -35,7 +35,8 @@ final class RaftMembership {
   static List<RaftMember> readInitial(Path directory) throws IOException {
     var file = directory.resolve(INITIAL_MEMBERS_FILE);
     return Files.exists(file)
-        ? JsonRecordMapper.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), RaftMember.class)
+        ? JsonRecordMapper.listFromTree(
+            Json.read(file.toString(), Files.readAllBytes(file)), RaftMember.class)
         : List.of();
   }
 
@@ -51,8 +52,7 @@ final class RaftMembership {
     } catch (UnknownHostException e) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "invalid Raft address of master %s: %s"
-              .formatted(member.node(), e.getMessage()));
+          "invalid Raft address of master %s: %s".formatted(member.node(), e.getMessage()));
     }
   }
 
@@ -69,8 +69,8 @@ final class RaftMembership {
 
   static List<RaftMember> fromPeers(Collection<RaftPeer> peers) {
     return peers.stream()
-        .map(
-            peer -> new RaftMember(peer.getId().toString(), peer.getClientAddress(), peer.getAddress()))
+        .map(peer ->
+            new RaftMember(peer.getId().toString(), peer.getClientAddress(), peer.getAddress()))
         .sorted(Comparator.comparing(RaftMember::node))
         .toList();
   }

@@ -35,7 +35,10 @@ public final class RatisConsensus implements ConsensusProvider {
 
   @Override
   public Log open(
-      EventLoop loop, NodeCredentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      EventLoop loop,
+      NodeCredentials credentials,
+      Settings settings,
+      ReplicatedLog.StateMachine state)
       throws IOException {
     return RatisReplicatedLog.open(loop, credentials, settings, state);
   }

@@ -3,9 +3,9 @@ package io.lumeo.cluster.consensus;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -88,7 +88,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   private record Proposal(byte[] command, CompletableFuture<Object> result) {}
 
   private RatisReplicatedLog(
-      EventLoop loop, NodeCredentials credentials, ConsensusProvider.Settings settings, StateMachine state)
+      EventLoop loop,
+      NodeCredentials credentials,
+      ConsensusProvider.Settings settings,
+      StateMachine state)
       throws IOException {
     this.loop = loop;
     this.settings = settings;
@@ -104,13 +107,16 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
             Thread.ofPlatform().daemon().name(self + "-raft").factory(),
             new ThreadPoolExecutor.DiscardPolicy());
     machine = new RatisStateMachineAdapter(this::runOnLoop, state, new RaftEventHandler());
-    limiter = new RaftLogSizeLimiter(settings.maxLogBytes(), this::division, () -> runOnLoop(this::reclaimLogSpace));
+    limiter =
+        new RaftLogSizeLimiter(
+            settings.maxLogBytes(), this::division, () -> runOnLoop(this::reclaimLogSpace));
     server =
         RaftServer.newBuilder()
             .setServerId(self)
             .setGroup(
                 RaftGroup.valueOf(
-                    group, RaftMembership.toPeers(RaftMembership.readInitial(settings.directory()))))
+                    group,
+                    RaftMembership.toPeers(RaftMembership.readInitial(settings.directory()))))
             .setStateMachine(machine)
             .setProperties(RatisSettings.properties(settings))
             .setParameters(RatisSettings.parameters(credentials, limiter))
@@ -121,7 +127,10 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
 
   /// See [ConsensusProvider#open].
   static RatisReplicatedLog open(
-      EventLoop loop, NodeCredentials credentials, ConsensusProvider.Settings settings, StateMachine state)
+      EventLoop loop,
+      NodeCredentials credentials,
+      ConsensusProvider.Settings settings,
+      StateMachine state)
       throws IOException {
     var manifest = new RaftDirectoryManifest(settings.directory());
     manifest.verify();
@@ -130,7 +139,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
     var log = new RatisReplicatedLog(loop, credentials, settings, state);
     try {
       log.server.start();
-      manifest.recordRunning(credentials.clusterUuid()); // on the first start, the files exist only now
+      manifest.recordRunning(
+          credentials.clusterUuid()); // on the first start, the files exist only now
     } catch (IOException | RuntimeException e) {
       log.close();
       throw startupError(settings, e);
@@ -143,7 +153,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
   public CompletableFuture<Object> propose(byte[] command) {
     if (command.length > MAX_COMMAND_BYTES) {
       throw new IllegalArgumentException(
-          "command of %d bytes exceeds the limit of %d bytes".formatted(command.length, MAX_COMMAND_BYTES));
+          "command of %d bytes exceeds the limit of %d bytes"
+              .formatted(command.length, MAX_COMMAND_BYTES));
     }
     var proposal = new Proposal(command, new CompletableFuture<>());
     deferred.add(proposal);
@@ -213,7 +224,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         throw reply.getException();
       } catch (ReconfigurationInProgressException _) {
         throw new ClusterException(
-            Code.BUSY, "another master membership change is in progress; try again when it has finished");
+            Code.BUSY,
+            "another master membership change is in progress; try again when it has finished");
       } catch (ReconfigurationTimeoutException _) {
         throw new ClusterException(
             Code.REFUSED,
@@ -349,7 +361,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
         ? new ClusterException(
             Code.NOT_LEADER,
             ("%s is not the leader and cannot find one; check that a majority of the"
-                + " masters is running").formatted(self))
+                    + " masters is running")
+                .formatted(self))
         : new ClusterException(
             Code.NOT_LEADER,
             "%s is not the leader; the leader is %s".formatted(self, leader),
@@ -415,7 +428,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       loop.onComplete(
           compact(),
           _ -> {},
-          failure -> LOG.log(Level.WARNING, "cannot compact the Raft log: {0}", failure.getMessage()));
+          failure ->
+              LOG.log(Level.WARNING, "cannot compact the Raft log: {0}", failure.getMessage()));
     }
   }
 
@@ -496,8 +510,7 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       if (running) {
         settings
             .onFailure()
-            .accept(
-                new IOException("cannot write the Raft log: " + cause.getMessage(), cause));
+            .accept(new IOException("cannot write the Raft log: " + cause.getMessage(), cause));
       }
     }
 

@@ -102,7 +102,8 @@ final class RatisSettings {
     RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
   }
 
-  private static void configureElections(RaftProperties properties, Duration timeout, Duration first) {
+  private static void configureElections(
+      RaftProperties properties, Duration timeout, Duration first) {
     Rpc.setFirstElectionTimeoutMin(properties, time(first));
     Rpc.setFirstElectionTimeoutMax(properties, time(first.multipliedBy(2)));
     Rpc.setTimeoutMin(properties, time(timeout));

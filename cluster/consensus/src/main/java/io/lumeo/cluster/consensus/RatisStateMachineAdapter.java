@@ -54,7 +54,8 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
   private final RaftEventListener listener;
   private final RaftSnapshotStorage snapshots = new RaftSnapshotStorage();
 
-  RatisStateMachineAdapter(Executor loop, ReplicatedLog.StateMachine state, RaftEventListener listener) {
+  RatisStateMachineAdapter(
+      Executor loop, ReplicatedLog.StateMachine state, RaftEventListener listener) {
     this.loop = loop;
     this.state = state;
     this.listener = listener;

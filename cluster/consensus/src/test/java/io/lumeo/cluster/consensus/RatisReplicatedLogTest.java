@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.Nightly;
@@ -85,7 +85,8 @@ class RatisReplicatedLogTest {
 
       group.start(first);
       group.commit("again", SMALL);
-      assertThat(group.awaitConvergence("again")).containsSubsequence("five", "four", "three", "again");
+      assertThat(group.awaitConvergence("again"))
+          .containsSubsequence("five", "four", "three", "again");
     }
   }
 
@@ -129,8 +130,7 @@ class RatisReplicatedLogTest {
 
   /// The follower's snapshot stays blocked throughout, and it does not start an election.
   @Test
-  void logStaysBoundedAndSlowSnapshotBlocksNoOtherMember()
-      throws IOException {
+  void logStaysBoundedAndSlowSnapshotBlocksNoOtherMember() throws IOException {
     var saving = new CompletableFuture<Boolean>();
     try (var group = new RatisTestCluster(directory, "a", "b", "c")) {
       group.stop("c");
@@ -150,7 +150,8 @@ class RatisReplicatedLogTest {
         assertBounded(group);
       } finally {
         saving.complete(true);
-        group.stop("c"); // first: as the leader, it would wait its long timeout to transfer leadership
+        group.stop(
+            "c"); // first: as the leader, it would wait its long timeout to transfer leadership
       }
     }
   }
@@ -195,7 +196,8 @@ class RatisReplicatedLogTest {
         group.commit("word" + i, LARGE);
       }
       until(() ->
-          Optional.of(logBytes(group.directory("a"))).filter(it -> it <= RatisTestCluster.MAX_LOG_BYTES));
+          Optional.of(logBytes(group.directory("a")))
+              .filter(it -> it <= RatisTestCluster.MAX_LOG_BYTES));
 
       var joined = group.start("b");
       assertThat(joined.ask(ReplicatedLog::status).members()).isEmpty();

@@ -73,7 +73,8 @@ final class RatisTestCluster implements AutoCloseable {
     }
   }
 
-  record Server(String name, SerialEventLoop loop, ConsensusProvider.Log log, RecordingStateMachine state) {
+  record Server(
+      String name, SerialEventLoop loop, ConsensusProvider.Log log, RecordingStateMachine state) {
     <T> T ask(Function<ReplicatedLog, T> question) {
       return CompletableFuture.supplyAsync(() -> question.apply(log), loop).join();
     }
@@ -169,7 +170,8 @@ final class RatisTestCluster implements AutoCloseable {
   /// them.
   List<String> awaitConvergence(String last) {
     return until(() -> {
-      var states = running().stream().map(it -> List.copyOf(it.state().commands)).distinct().toList();
+      var states =
+          running().stream().map(it -> List.copyOf(it.state().commands)).distinct().toList();
       return Optional.of(states.getFirst())
           .filter(commands -> states.size() == 1 && commands.contains(last));
     });

@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
@@ -97,7 +97,11 @@ final class AsyncDisk {
 
   DatanodeStatus.DiskStatus status() {
     return new DatanodeStatus.DiskStatus(
-        name(), isPerformance(), capacityBytes(), isOnline() ? disk.store().usedBytes() : 0, failure);
+        name(),
+        isPerformance(),
+        capacityBytes(),
+        isOnline() ? disk.store().usedBytes() : 0,
+        failure);
   }
 
   Datanode.DiskTimes times() {
@@ -290,7 +294,7 @@ final class AsyncDisk {
             ? "disk %s is offline because its file system is full; free space there, and restart the datanode"
                 .formatted(name())
             : ("disk %s is offline after an error: %s; repair or replace it, then restart"
-                + " the datanode")
+                    + " the datanode")
                 .formatted(name(), failure));
   }
 }

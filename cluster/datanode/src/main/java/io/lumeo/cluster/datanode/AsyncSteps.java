@@ -3,9 +3,9 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -56,14 +56,16 @@ final class AsyncSteps {
   }
 
   /// Processes items in order until one fails. Several callers may share the iterator.
-  static <A> CompletableFuture<Ack> forEachSequentially(Iterator<A> items, AsyncFunction<A, Ack> step) {
+  static <A> CompletableFuture<Ack> forEachSequentially(
+      Iterator<A> items, AsyncFunction<A, Ack> step) {
     var result = new CompletableFuture<Ack>();
     runRemaining(items, step, result);
     return result;
   }
 
   /// Processes all items concurrently and waits for all of them.
-  static <A, T> CompletableFuture<List<T>> mapConcurrently(Collection<A> items, AsyncFunction<A, T> step) {
+  static <A, T> CompletableFuture<List<T>> mapConcurrently(
+      Collection<A> items, AsyncFunction<A, T> step) {
     var started = items.stream().map(item -> begin(() -> step.begin(item))).toList();
     return CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new))
         .thenApply(_ -> started.stream().map(CompletableFuture::join).toList());

@@ -3,34 +3,34 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
 import io.lumeo.cluster.protocol.DatanodeRequest.DeleteReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
 import io.lumeo.cluster.protocol.DatanodeRequest.InspectReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.ListReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.DatanodeRequest.Ping;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
-import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
-import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
-import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
 import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
+import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
 import java.time.Duration;
@@ -152,7 +152,11 @@ public final class Datanode implements RpcHandler {
 
   /// Creates a datanode that does nothing until [#start]. May be called from any thread.
   public Datanode(
-      EventLoop loop, RpcTransport network, Settings settings, DatanodeMarkerStore markers, List<Disk> disks) {
+      EventLoop loop,
+      RpcTransport network,
+      Settings settings,
+      DatanodeMarkerStore markers,
+      List<Disk> disks) {
     this(loop, network, settings, markers, disks, List.of());
   }
 
@@ -181,7 +185,8 @@ public final class Datanode implements RpcHandler {
         new ReplicaCommandHandler(
             table,
             mover,
-            new ReplicaWriteSession.Context(loop, table, mover, reservations, scrubber, gapTimeout));
+            new ReplicaWriteSession.Context(
+                loop, table, mover, reservations, scrubber, gapTimeout));
     var limit = new AsyncRateLimiter(loop);
     var resyncContext =
         new ResyncRound.Context(
@@ -190,7 +195,8 @@ public final class Datanode implements RpcHandler {
     fragments = new ErasureFragmentHandler(resyncContext);
     tierMigrator = new TierMigrator(loop, geometry, table, placement, mover, scrubber);
     reporter =
-        new DatanodeReporter(loop, network, settings, table, placement, counts, reservations, unopened);
+        new DatanodeReporter(
+            loop, network, settings, table, placement, counts, reservations, unopened);
   }
 
   /// Loads the replicas, then starts serving requests and sending heartbeats. Earlier requests
@@ -296,10 +302,12 @@ public final class Datanode implements RpcHandler {
     var heartbeat = settings.timings().heartbeat();
     schedulePeriodic(Duration.ZERO, heartbeat, reporter::sendHeartbeat);
     startTiering();
-    schedulePeriodic(ReplicaTable.RETENTION, ReplicaTable.RETENTION.dividedBy(10), table::expireOld);
+    schedulePeriodic(
+        ReplicaTable.RETENTION, ReplicaTable.RETENTION.dividedBy(10), table::expireOld);
     var day = Duration.ofDays(1);
     var now = LocalTime.ofInstant(loop.now(), ZoneId.systemDefault());
-    long untilNight = Math.floorMod(SCRUB_TIME.toSecondOfDay() - now.toSecondOfDay(), day.toSeconds());
+    long untilNight =
+        Math.floorMod(SCRUB_TIME.toSecondOfDay() - now.toSecondOfDay(), day.toSeconds());
     schedulePeriodic(
         Duration.ofSeconds(untilNight + loop.random().nextInt(3600)), day, scrubber::startNightly);
     loaded.complete(Ack.OK);
@@ -307,7 +315,8 @@ public final class Datanode implements RpcHandler {
 
   private void startTiering() {
     if (isTiered()) {
-      schedulePeriodic(settings.timings().heartbeat(), settings.timings().heartbeat(), tierMigrator::step);
+      schedulePeriodic(
+          settings.timings().heartbeat(), settings.timings().heartbeat(), tierMigrator::step);
     }
   }
 
@@ -405,8 +414,8 @@ public final class Datanode implements RpcHandler {
     }
   }
 
-  private <T> CompletableFuture<T> withMetrics(AsyncSteps.AsyncSupplier<T> request, long read, long written)
-      throws ClusterException {
+  private <T> CompletableFuture<T> withMetrics(
+      AsyncSteps.AsyncSupplier<T> request, long read, long written) throws ClusterException {
     long began = loop.nanos();
     return request
         .begin()

@@ -114,14 +114,16 @@ final class DatanodeReporter {
                   .filter(
                       replica -> since == 0 ? replica.isPresent() : replica.reportVersion > since)
                   .limit(Math.max(0, request.limit()));
-          return completedFuture(new ReplicaReportPage(status(), page.map(LocalReplica::report).toList()));
+          return completedFuture(
+              new ReplicaReportPage(status(), page.map(LocalReplica::report).toList()));
         });
   }
 
   CompletableFuture<ReplicaReportPage> inspect(InspectReplicas request) {
     return counts
         .refresh()
-        .thenApply(_ -> new ReplicaReportPage(status(), request.pids().stream().map(this::report).toList()));
+        .thenApply(_ ->
+            new ReplicaReportPage(status(), request.pids().stream().map(this::report).toList()));
   }
 
   private ReplicaReport report(long pid) {

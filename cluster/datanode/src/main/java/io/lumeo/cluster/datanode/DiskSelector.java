@@ -60,7 +60,9 @@ final class DiskSelector {
   /// replica.
   Optional<AsyncDisk> other(AsyncDisk excluded, ReplicaHeader header, long bytes) {
     return emptiest(
-            disk -> !disk.equals(excluded) && disk.isPerformance() == header.pinned(), header, bytes)
+            disk -> !disk.equals(excluded) && disk.isPerformance() == header.pinned(),
+            header,
+            bytes)
         .or(() -> emptiest(disk -> !disk.equals(excluded), header, bytes));
   }
 

@@ -6,19 +6,19 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.erasure.StripeReader;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.BlockBitmap;
-import io.lumeo.cluster.protocol.DatanodeRequest.VerifyStripe;
-import io.lumeo.cluster.protocol.DatanodeRequest.VerifyStripeReply;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangeCursor;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
-import io.lumeo.cluster.protocol.DatanodeRequest.ChangeCursor;
 import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
-import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncFragment;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
-import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.DatanodeRequest.VerifyStripe;
+import io.lumeo.cluster.protocol.DatanodeRequest.VerifyStripeReply;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.Stripe;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -141,12 +141,14 @@ final class ErasureFragmentHandler {
     private CompletableFuture<DataReply> fetch(FetchBlock fetch) {
       return reader
           .compute(stripe, fragment, fetch.block())
-          .thenApply(bytes -> isUpToDate(bytes, fetch) ? ReplicaReadHandler.NO_BYTES : new DataReply(bytes));
+          .thenApply(bytes ->
+              isUpToDate(bytes, fetch) ? ReplicaReadHandler.NO_BYTES : new DataReply(bytes));
     }
 
     private static boolean isUpToDate(MemorySegment bytes, FetchBlock fetch) {
       var localHash = fetch.sha256();
-      return localHash != null && localHash.equals(ReplicaReadHandler.sha256(bytes.toArray(ValueLayout.JAVA_BYTE)));
+      return localHash != null
+          && localHash.equals(ReplicaReadHandler.sha256(bytes.toArray(ValueLayout.JAVA_BYTE)));
     }
   }
 }

@@ -19,7 +19,7 @@ final class ExtentBlockReader {
       store.read(pid, (long) block * bytes.length, MemorySegment.ofArray(bytes));
       return bytes;
     } catch (StorageException.Damaged _) {
-      return null; 
+      return null;
     }
   }
 }

@@ -3,12 +3,12 @@ package io.lumeo.cluster.datanode;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.ChangeCursor;
-import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.BitSet;
@@ -178,7 +178,7 @@ final class LocalReplica {
     return new ClusterException(
         Code.STALE,
         ("this request was superseded by command %d for extent %d; get the current state"
-            + " from the masters")
+                + " from the masters")
             .formatted(newerIndex, pid));
   }
 }

@@ -17,7 +17,8 @@ public final class OfflineReplicaRestorer {
   public interface ContentWriter {
     /// Writes the blocks to `store`.
     ///
-    /// @param clonedFromParent whether the replica starts with its parent's content rather than empty
+    /// @param clonedFromParent whether the replica starts with its parent's content rather than
+    ///   empty
     /// @throws IOException if the backup cannot be read or the store cannot be written
     void writeTo(ExtentStore store, boolean clonedFromParent) throws IOException;
   }

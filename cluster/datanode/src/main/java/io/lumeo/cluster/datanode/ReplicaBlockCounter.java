@@ -40,7 +40,8 @@ final class ReplicaBlockCounter {
   CompletableFuture<Ack> refresh() {
     return batches.submit(() -> {
       var due = table.takeUncounted(BATCH_SIZE);
-      return AsyncSteps.mapConcurrently(table.disks(), disk -> count(disk, due)).thenApply(_ -> Ack.OK);
+      return AsyncSteps.mapConcurrently(table.disks(), disk -> count(disk, due))
+          .thenApply(_ -> Ack.OK);
     });
   }
 
@@ -60,14 +61,16 @@ final class ReplicaBlockCounter {
   }
 
   /// The blocks that `pid` maps and shares with none of the given replicas. Blocking.
-  static BitSet ownBlocks(ExtentStore store, long pid, List<Long> olderRelatives) throws IOException {
+  static BitSet ownBlocks(ExtentStore store, long pid, List<Long> olderRelatives)
+      throws IOException {
     return keepUnshared(store, pid, store.mappedBlocks(pid), olderRelatives);
   }
 
   /// The block counts in a replica's report.
   record BlockUsage(int held, int shared, int mapped) {}
 
-  private record CountTask(LocalReplica replica, List<Long> olderRelatives, List<Long> dependents) {}
+  private record CountTask(
+      LocalReplica replica, List<Long> olderRelatives, List<Long> dependents) {}
 
   private static BitSet keepUnshared(ExtentStore store, long pid, BitSet blocks, List<Long> others)
       throws IOException {
@@ -133,7 +136,8 @@ final class ReplicaBlockCounter {
       return List.of(parent.pid);
     }
     var all = table.olderRelatives(replica).navigableKeySet();
-    return Stream.concat(all.descendingSet().stream().limit(MAX_RELATIVES), all.stream().limit(MAX_RELATIVES))
+    return Stream.concat(
+            all.descendingSet().stream().limit(MAX_RELATIVES), all.stream().limit(MAX_RELATIVES))
         .distinct()
         .toList();
   }

@@ -2,15 +2,15 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.DeleteReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
-import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReply;
-import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
+import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -25,14 +25,16 @@ final class ReplicaCommandHandler {
   private final ReplicaMover mover;
   private final ReplicaWriteSession.Context sessions;
 
-  ReplicaCommandHandler(ReplicaTable table, ReplicaMover mover, ReplicaWriteSession.Context sessions) {
+  ReplicaCommandHandler(
+      ReplicaTable table, ReplicaMover mover, ReplicaWriteSession.Context sessions) {
     this.table = table;
     this.mover = mover;
     this.sessions = sessions;
   }
 
   CompletableFuture<PrepareReply> prepare(PrepareReplicas request) {
-    return AsyncSteps.mapConcurrently(request.extents(), this::prepare).thenApply(PrepareReply::new);
+    return AsyncSteps.mapConcurrently(request.extents(), this::prepare)
+        .thenApply(PrepareReply::new);
   }
 
   CompletableFuture<Ack> delete(DeleteReplicas request) {
@@ -55,11 +57,14 @@ final class ReplicaCommandHandler {
               replica
                   .header()
                   .withProvisioning(request.thin(), request.pinned(), request.commandIndex());
-          return header.equals(replica.header()) ? AsyncSteps.done() : table.storeHeader(replica, header);
+          return header.equals(replica.header())
+              ? AsyncSteps.done()
+              : table.storeHeader(replica, header);
         });
   }
 
-  private CompletableFuture<Ack> forEach(List<Long> pids, AsyncSteps.AsyncFunction<LocalReplica, Ack> step) {
+  private CompletableFuture<Ack> forEach(
+      List<Long> pids, AsyncSteps.AsyncFunction<LocalReplica, Ack> step) {
     return AsyncSteps.mapConcurrently(
             pids,
             pid -> {
@@ -100,7 +105,8 @@ final class ReplicaCommandHandler {
     return stored.thenApply(done -> {
       if (entry.session() != SessionMode.NONE) {
         replica.session =
-            new ReplicaWriteSession(sessions, replica, generation, entry.session() == SessionMode.REPLAY);
+            new ReplicaWriteSession(
+                sessions, replica, generation, entry.session() == SessionMode.REPLAY);
       }
       return done;
     });

@@ -81,7 +81,8 @@ record ReplicaHeader(
 
   static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
     boolean labeled = bytes.length == LAYOUT.byteSize();
-    if ((!labeled && bytes.length != offsetOf("volume")) || bytes[(int) offsetOf("format")] != FORMAT) {
+    if ((!labeled && bytes.length != offsetOf("volume"))
+        || bytes[(int) offsetOf("format")] != FORMAT) {
       throw new IOException(
           "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
               .formatted(pid));
@@ -173,7 +174,15 @@ record ReplicaHeader(
     return newLabel == null
         ? this
         : new ReplicaHeader(
-            state, generation, commandIndex, round, thin, pinned, provisionIndex, lineage, newLabel);
+            state,
+            generation,
+            commandIndex,
+            round,
+            thin,
+            pinned,
+            provisionIndex,
+            lineage,
+            newLabel);
   }
 
   private static long offsetOf(String field) {

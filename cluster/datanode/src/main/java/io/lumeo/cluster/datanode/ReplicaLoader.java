@@ -2,9 +2,9 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -43,7 +43,8 @@ final class ReplicaLoader {
   private static CompletableFuture<Ack> keepNewest(
       ReplicaTable table, ExtentGeometry geometry, Stream<StoredReplica> all) {
     var outdated = new ArrayList<StoredReplica>();
-    var newestFirst = Comparator.comparing(StoredReplica::header, ReplicaHeader.OLDER_FIRST.reversed());
+    var newestFirst =
+        Comparator.comparing(StoredReplica::header, ReplicaHeader.OLDER_FIRST.reversed());
     for (var found : all.sorted(newestFirst).toList()) {
       var replica = table.getOrCreate(found.pid());
       if (replica.isPresent()) {

@@ -3,9 +3,9 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -116,8 +116,7 @@ final class ReplicaMover {
   static CompletableFuture<Ack> logMoveFailure(LocalReplica replica, ClusterException cause) {
     LOG.log(
         Level.WARNING,
-        "cannot move extent %d to another disk: %s"
-            .formatted(replica.pid, cause.getMessage()));
+        "cannot move extent %d to another disk: %s".formatted(replica.pid, cause.getMessage()));
     return AsyncSteps.done();
   }
 
@@ -156,7 +155,8 @@ final class ReplicaMover {
         header.isComplete() && parent.header().state() == ReplicaState.DAMAGED
             ? header.withState(ReplicaState.DAMAGED)
             : header;
-    return create(replica.pid, disk, parent, inherited).thenApply(result -> new NewReplica(disk, result));
+    return create(replica.pid, disk, parent, inherited)
+        .thenApply(result -> new NewReplica(disk, result));
   }
 
   private CompletableFuture<ReplicaHeader> create(
@@ -164,7 +164,8 @@ final class ReplicaMover {
     long parentPid = parent == null ? 0 : parent.pid;
     long family = parent == null ? loop.random().nextLong() : parent.header().lineage().family();
     var result = header.withLineage(new ReplicaHeader.Lineage(family, parentPid, 0));
-    return disk.apply(store -> store.create(pid, parentPid, result.encode())).thenApply(_ -> result);
+    return disk.apply(store -> store.create(pid, parentPid, result.encode()))
+        .thenApply(_ -> result);
   }
 
   /// Copies `source` to extent `pid` of another disk, which gets `header` when all is durable.
@@ -196,7 +197,8 @@ final class ReplicaMover {
       return AsyncSteps.recover(
           copied.thenApply(_ -> new NewReplica(to, finished)),
           failure ->
-              AsyncSteps.recover(to.applyDurably(store -> store.delete(pid)), also -> takeOffline(to, also))
+              AsyncSteps.recover(
+                      to.applyDurably(store -> store.delete(pid)), also -> takeOffline(to, also))
                   .thenCompose(_ -> failedFuture(failure)));
     });
   }
@@ -233,7 +235,8 @@ final class ReplicaMover {
                 offset(block),
                 store -> {
                   if (!inherited
-                      || !Arrays.equals(bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
+                      || !Arrays.equals(
+                          bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
                     store.write(pid, offset(block), MemorySegment.ofArray(bytes));
                   }
                 }));

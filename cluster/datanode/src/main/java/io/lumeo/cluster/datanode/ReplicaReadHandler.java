@@ -5,14 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
 import io.lumeo.cluster.protocol.DatanodeRequest.BlockBitmap;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
-import io.lumeo.cluster.protocol.DatanodeRequest.Read;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
 import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
-import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
+import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.lang.foreign.MemorySegment;
@@ -32,7 +32,8 @@ final class ReplicaReadHandler {
   private final ReplicaTable table;
   private final ReplicaScrubber scrubber;
 
-  ReplicaReadHandler(EventLoop loop, ExtentGeometry geometry, ReplicaTable table, ReplicaScrubber scrubber) {
+  ReplicaReadHandler(
+      EventLoop loop, ExtentGeometry geometry, ReplicaTable table, ReplicaScrubber scrubber) {
     this.loop = loop;
     this.geometry = geometry;
     this.table = table;
@@ -51,7 +52,8 @@ final class ReplicaReadHandler {
   }
 
   CompletableFuture<BlockBitmap> allocation(GetAllocation request) throws ClusterException {
-    return readValidated(request.pid(), request.generation(), request.sequence(), LocalReplica::mappedBlocks)
+    return readValidated(
+            request.pid(), request.generation(), request.sequence(), LocalReplica::mappedBlocks)
         .thenApply(BlockBitmap::of);
   }
 
@@ -59,12 +61,15 @@ final class ReplicaReadHandler {
     return readClosed(
             request.pid(),
             request.generation(),
-            one -> readClosed(request.otherPid(), request.otherGeneration(), other -> unshared(one, other)))
+            one ->
+                readClosed(
+                    request.otherPid(), request.otherGeneration(), other -> unshared(one, other)))
         .thenApply(BlockBitmap::of);
   }
 
   /// Takes the cursor first, so that concurrent changes are reported again next time.
-  CompletableFuture<ChangedBlocksReply> changedBlocks(GetChangedBlocks request) throws ClusterException {
+  CompletableFuture<ChangedBlocksReply> changedBlocks(GetChangedBlocks request)
+      throws ClusterException {
     return readClosed(
         request.pid(),
         request.generation(),
@@ -77,7 +82,8 @@ final class ReplicaReadHandler {
           return replica
               .mappedBlocks()
               .thenApply(mapped ->
-                  new ChangedBlocksReply(cursor, BlockBitmap.of(mapped), changed, replica.header().label()));
+                  new ChangedBlocksReply(
+                      cursor, BlockBitmap.of(mapped), changed, replica.header().label()));
         });
   }
 
@@ -114,7 +120,8 @@ final class ReplicaReadHandler {
   }
 
   private <T> CompletableFuture<T> readClosed(
-      long pid, long generation, AsyncSteps.AsyncFunction<LocalReplica, T> read) throws ClusterException {
+      long pid, long generation, AsyncSteps.AsyncFunction<LocalReplica, T> read)
+      throws ClusterException {
     var replica = table.requireComplete(pid, generation);
     long resets = replica.resets();
     return AsyncSteps.then(

@@ -2,12 +2,12 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.DatanodeRequest.VerifyReplicaReply;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -140,8 +140,9 @@ final class ReplicaScrubber {
     boolean marked = isDamaged(replica);
     var scrubbed =
         unverifiedBlocks(replica)
-            .thenCompose(
-                blocks -> AsyncSteps.forEachSequentially(blocks.stream().iterator(), block -> scrub(replica, block)))
+            .thenCompose(blocks ->
+                AsyncSteps.forEachSequentially(
+                    blocks.stream().iterator(), block -> scrub(replica, block)))
             .thenCompose(_ ->
                 marked && damagedBlocks == damagedBefore
                     ? replica.queue.submit(() -> mark(replica, ReplicaState.COMPLETE))
@@ -193,7 +194,7 @@ final class ReplicaScrubber {
             LOG.log(
                 Level.ERROR,
                 ("checksum error in block %d of extent %d on disk %s; it will be repaired"
-                    + " if another replica is intact")
+                        + " if another replica is intact")
                     .formatted(block, replica.pid, replica.disk().name()));
             return mark(replica, ReplicaState.DAMAGED).thenApply(_ -> false);
           });
@@ -213,8 +214,7 @@ final class ReplicaScrubber {
   private static void logSkipped(LocalReplica replica, ClusterException cause) {
     if (replica.isPresent()) {
       LOG.log(
-          Level.WARNING,
-          "cannot verify extent %d: %s".formatted(replica.pid, cause.getMessage()));
+          Level.WARNING, "cannot verify extent %d: %s".formatted(replica.pid, cause.getMessage()));
     }
   }
 }

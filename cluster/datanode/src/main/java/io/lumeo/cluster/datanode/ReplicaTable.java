@@ -2,10 +2,10 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.time.Duration;
@@ -96,7 +96,8 @@ final class ReplicaTable {
       long provisioned = replica.isPresent() ? replica.header().provisionIndex() : 0;
       commandIndex = Math.max(commandIndex, Math.max(replica.commandIndex(), provisioned));
     }
-    return new DatanodeRequest.HighWaterMarks(commandIndex, replicas.isEmpty() ? 0 : replicas.lastKey());
+    return new DatanodeRequest.HighWaterMarks(
+        commandIndex, replicas.isEmpty() ? 0 : replicas.lastKey());
   }
 
   LocalReplica getOrCreate(long pid) {
@@ -248,7 +249,8 @@ final class ReplicaTable {
   void setBlocks(LocalReplica replica, ReplicaBlockCounter.BlockUsage blocks) {
     setMinBlocks(replica, replica.shrunk ? 0 : blocks.held());
     var before =
-        new ReplicaBlockCounter.BlockUsage(replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
+        new ReplicaBlockCounter.BlockUsage(
+            replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
     if (replica.isPresent() && !blocks.equals(before)) {
       account(replica, -1);
       replica.heldBlocks = blocks.held();
@@ -316,7 +318,9 @@ final class ReplicaTable {
   private void leaveFamily(LocalReplica replica) {
     recount(replica);
     if (parent(replica) == null) {
-      olderRelatives(replica).values().stream().limit(ReplicaBlockCounter.MAX_RELATIVES).forEach(uncounted::add);
+      olderRelatives(replica).values().stream()
+          .limit(ReplicaBlockCounter.MAX_RELATIVES)
+          .forEach(uncounted::add);
     }
     recountDependents(replica);
     var family = family(replica);

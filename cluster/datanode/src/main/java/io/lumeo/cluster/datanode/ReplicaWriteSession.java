@@ -4,13 +4,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
 import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
@@ -133,7 +133,9 @@ final class ReplicaWriteSession {
   private void queue() {
     if (!queued && refusal == null && received > applied) {
       queued = true;
-      context.loop().onComplete(replica.queue.submit(this::applyBatch), _ -> requeue(), this::onBatchFailure);
+      context
+          .loop()
+          .onComplete(replica.queue.submit(this::applyBatch), _ -> requeue(), this::onBatchFailure);
     }
   }
 
@@ -205,7 +207,8 @@ final class ReplicaWriteSession {
     return blocks;
   }
 
-  private static BatchResult apply(ExtentStore store, List<Mutation> batch, ThickSpaceReserver.SpaceClaim claim)
+  private static BatchResult apply(
+      ExtentStore store, List<Mutation> batch, ThickSpaceReserver.SpaceClaim claim)
       throws IOException {
     for (int i = 0; i < batch.size(); i++) {
       try {
@@ -213,7 +216,8 @@ final class ReplicaWriteSession {
         claim.consume(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
         switch (change) {
           case Write write -> store.write(write.pid(), write.offset(), write.data());
-          case WriteZeroes zero -> store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
+          case WriteZeroes zero ->
+              store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
         }
       } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
         return new BatchResult(i, e);
@@ -239,7 +243,9 @@ final class ReplicaWriteSession {
     boolean first = movedFor != change.sequence();
     movedFor = change.sequence();
     var moved =
-        first ? context.mover().moveToFreeDisk(replica, lengthBytes(change)) : completedFuture(false);
+        first
+            ? context.mover().moveToFreeDisk(replica, lengthBytes(change))
+            : completedFuture(false);
     return moved.thenApply(hasSpace -> {
       if (!hasSpace && refusal == null) {
         end(cause);

@@ -2,12 +2,12 @@ package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.concurrent.CompletableFuture;
 
@@ -24,22 +24,28 @@ final class ResyncHandler {
   CompletableFuture<ResyncProgress> resync(Resync command) throws ClusterException {
     if (command.sources().isEmpty()) {
       throw new ClusterException(
-          Code.INVALID, "the resync of extent %d needs at least one source".formatted(command.pid()));
+          Code.INVALID,
+          "the resync of extent %d needs at least one source".formatted(command.pid()));
     }
     var replica = table.getOrCreate(command.pid());
-    return replica.queue.submit(() -> admit(replica, command)).thenCompose(round -> round.poll(command));
+    return replica
+        .queue
+        .submit(() -> admit(replica, command))
+        .thenCompose(round -> round.poll(command));
   }
 
   private CompletableFuture<ResyncRound> admit(LocalReplica replica, Resync command)
       throws ClusterException {
     long round = replica.isPresent() ? replica.header().round() : ReplicaHeader.NO_ROUND;
     boolean sameCommand = command.commandIndex() == replica.commandIndex();
-    if (command.commandIndex() < replica.commandIndex() || (sameCommand && command.round() < round)) {
+    if (command.commandIndex() < replica.commandIndex()
+        || (sameCommand && command.round() < round)) {
       throw replica.supersededError(replica.commandIndex());
     }
     if (sameCommand && command.round() == round && replica.isPresent()) {
       boolean repairAgain =
-          command.mode() == ResyncMode.RECONCILE && replica.header().state() == ReplicaState.DAMAGED;
+          command.mode() == ResyncMode.RECONCILE
+              && replica.header().state() == ReplicaState.DAMAGED;
       if (replica.resync != null && !(repairAgain && replica.resync.isCompletionReported())) {
         return completedFuture(replica.resync);
       } else if (command.mode() != ResyncMode.RECONCILE && replica.holds(0)) {
@@ -76,7 +82,8 @@ final class ResyncHandler {
   }
 
   /// A parent only saves copying, so it is optional and may have any generation.
-  private CompletableFuture<Ack> create(LocalReplica replica, Resync command) throws ClusterException {
+  private CompletableFuture<Ack> create(LocalReplica replica, Resync command)
+      throws ClusterException {
     var header =
         ReplicaHeader.unfinished(command.thin(), command.pinned())
             .withCommandIndex(command.commandIndex(), command.round());

@@ -3,20 +3,20 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.DataReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
 import io.lumeo.cluster.protocol.DatanodeRequest.GetChangedBlocks;
-import io.lumeo.cluster.protocol.DatanodeRequest.ChangedBlocksReply;
 import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncProgress;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.RpcTransport;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -93,7 +93,9 @@ final class ResyncRound {
     } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {
       sources.addFirst(replica.baseline.source());
     }
-    context.loop().onComplete(AsyncSteps.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
+    context
+        .loop()
+        .onComplete(AsyncSteps.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
   }
 
   /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
@@ -175,7 +177,8 @@ final class ResyncRound {
           var blocks = candidates(changes);
           remainingBytes = (long) blocks.cardinality() * blockBytes;
           var queue = blocks.stream().iterator();
-          return AsyncSteps.mapConcurrently(Collections.nCopies(WINDOW, queue), shared -> runWorker(shared, first))
+          return AsyncSteps.mapConcurrently(
+                  Collections.nCopies(WINDOW, queue), shared -> runWorker(shared, first))
               .thenCompose(_ -> replica.queue.submit(() -> finish(first, changes)));
         });
   }
@@ -220,7 +223,8 @@ final class ResyncRound {
     if (command.mode() == ResyncMode.FINAL) {
       Collections.rotate(choice, block);
     }
-    return AsyncSteps.then(digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
+    return AsyncSteps.then(
+        digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
   }
 
   /// Empty for a hole or a damaged block.
@@ -250,7 +254,9 @@ final class ResyncRound {
       unverified.set(block);
     }
     return AsyncSteps.then(
-        fetchFrom(source, new FetchBlock(replica.pid, command.generation(), block, localHash.orElse(null))),
+        fetchFrom(
+            source,
+            new FetchBlock(replica.pid, command.generation(), block, localHash.orElse(null))),
         data ->
             data.isPresent()
                 ? write(block, data.get().bytes())
@@ -275,11 +281,12 @@ final class ResyncRound {
   /// A block that is lost everywhere must not keep the rest of an extent from being recovered.
   private CompletableFuture<Ack> unreadable(int block, boolean damagedHere)
       throws ClusterException {
-    if (command.mode() == ResyncMode.FINAL || (command.mode() == ResyncMode.RECONCILE && !damagedHere)) {
+    if (command.mode() == ResyncMode.FINAL
+        || (command.mode() == ResyncMode.RECONCILE && !damagedHere)) {
       throw new ClusterException(
           Code.DAMAGED,
           ("no source can read block %d of extent %d; bring a replica back online or"
-              + " overwrite the block")
+                  + " overwrite the block")
               .formatted(block, replica.pid));
     }
     unverified.set(block);
@@ -354,7 +361,8 @@ final class ResyncRound {
   }
 
   /// The content is durable before the header says that it is complete.
-  private CompletableFuture<Ack> finish(String first, ChangedBlocksReply changes) throws ClusterException {
+  private CompletableFuture<Ack> finish(String first, ChangedBlocksReply changes)
+      throws ClusterException {
     checkActive();
     context.table().recountDependents(replica);
     if (command.mode() != ResyncMode.RECONCILE) {
@@ -375,8 +383,8 @@ final class ResyncRound {
         };
     return replica
         .flush()
-        .thenCompose(
-            _ -> after.equals(before) ? AsyncSteps.done() : context.table().storeHeader(replica, after))
+        .thenCompose(_ ->
+            after.equals(before) ? AsyncSteps.done() : context.table().storeHeader(replica, after))
         .thenApply(done -> {
           if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
             LOG.log(Level.INFO, "extent " + replica.pid + " was repaired from another replica");

@@ -103,7 +103,7 @@ final class ThickSpaceReserver {
         exceeded = true;
         throw new StorageException.OutOfSpace(
             ("disk %s is full except for space reserved for thick volumes; delete unneeded"
-                + " data or add a disk")
+                    + " data or add a disk")
                 .formatted(disk.name()));
       }
       leftBlocks -= needed;
@@ -138,8 +138,7 @@ final class ThickSpaceReserver {
       if (other.isOnline() && !other.equals(disk)) {
         long spareBytes = spareBytes(other);
         long minBytes = -table.usage(other).thickReplicas * extentBytes;
-        elsewhereBytes +=
-            Math.max(minBytes, Math.floorDiv(spareBytes, extentBytes) * extentBytes);
+        elsewhereBytes += Math.max(minBytes, Math.floorDiv(spareBytes, extentBytes) * extentBytes);
       }
     }
     return Math.max(0, Math.max(0, absentBytes) - elsewhereBytes);

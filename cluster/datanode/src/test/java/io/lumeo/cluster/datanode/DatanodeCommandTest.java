@@ -8,20 +8,20 @@ import static io.lumeo.cluster.datanode.DatanodeFixture.next;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.DeleteReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
 import io.lumeo.cluster.protocol.DatanodeRequest.ListReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.Ping;
-import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReply;
-import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
@@ -106,8 +106,10 @@ class DatanodeCommandTest {
     node.tell(fill(1, 2, 1, 0, 1, false));
     assertThat(node.prepare(next(1, 3, SessionMode.REPLAY)).position()).isNull();
     node.tell(new Flush(1, 3, 0));
-    assertThat(node.prepare(next(1, 4, SessionMode.NONE)).position()).isEqualTo(new SessionPosition(3, 0));
-    assertThat(node.prepare(next(1, 5, SessionMode.NONE)).position()).isEqualTo(new SessionPosition(3, 0));
+    assertThat(node.prepare(next(1, 4, SessionMode.NONE)).position())
+        .isEqualTo(new SessionPosition(3, 0));
+    assertThat(node.prepare(next(1, 5, SessionMode.NONE)).position())
+        .isEqualTo(new SessionPosition(3, 0));
   }
 
   @Test
@@ -117,7 +119,8 @@ class DatanodeCommandTest {
     var childOfBehind = new PrepareEntry(2, 9, 0, 1, 2, true, false, SessionMode.FRESH);
     var results =
         node.call(
-            new PrepareReplicas(List.of(behind, childOfBehind, next(3, 9, SessionMode.FRESH), first(4, 9))));
+            new PrepareReplicas(
+                List.of(behind, childOfBehind, next(3, 9, SessionMode.FRESH), first(4, 9))));
     assertThat(results.extents().stream().map(result -> String.valueOf(result.failure())))
         .containsExactly("NOT_FOUND", "NOT_FOUND", "NOT_FOUND", "null");
   }

@@ -14,9 +14,9 @@ import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
-import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
-import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
 import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -38,7 +38,8 @@ class DatanodeDiskTest {
   @Test
   void newReplicasAreSpreadAndChildrenStayWithTheirParents() throws IOException {
     var node = twoDisks(rig);
-    node.tell(new PrepareReplicas(LongStream.rangeClosed(1, 4).mapToObj(pid -> first(pid, 1)).toList()));
+    node.tell(
+        new PrepareReplicas(LongStream.rangeClosed(1, 4).mapToObj(pid -> first(pid, 1)).toList()));
     node.write(child(5, 2, 2));
     node.write(child(6, 2, 2));
     assertThat(node.store(0).headers()).containsOnlyKeys(1L, 3L);

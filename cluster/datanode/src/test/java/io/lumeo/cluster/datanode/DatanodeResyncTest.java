@@ -15,12 +15,12 @@ import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
+import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
+import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
-import io.lumeo.cluster.protocol.DatanodeRequest.Resync;
-import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.testing.SeededTest;
@@ -81,7 +81,8 @@ class DatanodeResyncTest {
                 && b.store().flip(1, 2)
                 && b.store().flip(1, 3))
         .isTrue();
-    assertThat(c.finish(sync(1, 2, 1, ResyncMode.FINAL, "gone", "a", "b", "gone too"))).isEqualTo(4);
+    assertThat(c.finish(sync(1, 2, 1, ResyncMode.FINAL, "gone", "a", "b", "gone too")))
+        .isEqualTo(4);
     assertThat(c.blocks(1)).containsExactly(1, 2, 3, 4);
   }
 
@@ -224,7 +225,8 @@ class DatanodeResyncTest {
     a.write(first(1, 1), IntStream.rangeClosed(1, 16).toArray());
     b.write(first(1, 1));
     assertThat(b.call(slow(1, ResyncMode.RECONCILE, 2)).done()).isFalse();
-    assertThat(b.prepare(next(1, 3, SessionMode.FRESH))).isEqualTo(new PrepareResult(1, null, null));
+    assertThat(b.prepare(next(1, 3, SessionMode.FRESH)))
+        .isEqualTo(new PrepareResult(1, null, null));
     var fenced = b.blocks(1);
     rig.pass(Duration.ofSeconds(10));
     assertThat(b.blocks(1)).isEqualTo(fenced).hasSizeLessThan(16);

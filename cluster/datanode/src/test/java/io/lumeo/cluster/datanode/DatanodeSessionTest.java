@@ -10,16 +10,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
 import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.FetchBlock;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
+import io.lumeo.cluster.protocol.DatanodeRequest.GetAllocation;
 import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
-import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.SessionPosition;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
 import io.lumeo.cluster.protocol.DatanodeRequest.WriteZeroes;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -154,7 +154,8 @@ class DatanodeSessionTest {
     assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SPACE);
     assertThat(node.refusal(fill(1, 1, 3, 0, 3, false))).isEqualTo(Code.NO_SPACE);
     node.tell(new Flush(1, 1, 1));
-    assertThat(node.prepare(next(1, 2, SessionMode.REPLAY)).position()).isEqualTo(new SessionPosition(1, 1));
+    assertThat(node.prepare(next(1, 2, SessionMode.REPLAY)).position())
+        .isEqualTo(new SessionPosition(1, 1));
     node.tell(fill(1, 2, 1, 1, 2, false));
     assertThat(node.blocks(1)).containsExactly(1, 2);
   }

@@ -5,8 +5,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
 
-/// The matrix arithmetic of a [ReedSolomonCodec] code. All implementations are thread-safe and produce
-/// identical output.
+/// The matrix arithmetic of a [ReedSolomonCodec] code. All implementations are thread-safe and
+/// produce identical output.
 public interface ErasureEngine {
   /// The pure Java engine.
   static ErasureEngine java() {

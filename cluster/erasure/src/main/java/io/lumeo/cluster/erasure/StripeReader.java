@@ -4,14 +4,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -41,7 +41,8 @@ public final class StripeReader {
   /// When each datanode was last slow or unreachable. It is then tried last for a while.
   private final Map<String, Long> slowNanos = new HashMap<>();
 
-  public StripeReader(EventLoop loop, RpcTransport network, ExtentGeometry geometry, ClusterTimeouts timings) {
+  public StripeReader(
+      EventLoop loop, RpcTransport network, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.loop = loop;
     this.network = network;
     this.blockBytes = geometry.blockBytes();
@@ -62,7 +63,8 @@ public final class StripeReader {
               (int) (block % stripe.data()),
               block / stripe.data() * blockBytes + within,
               (int) target.byteSize());
-      parts.add(new FragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
+      parts.add(
+          new FragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
       done += range.lengthBytes();
     }
     return all(parts).thenApply(_ -> result);
@@ -123,7 +125,8 @@ public final class StripeReader {
   /// Reads a block of the original from every live replica with a valid checksum; at least one.
   /// Fails if a live replica does not respond, or if the only second copy is on a datanode that is
   /// down.
-  CompletableFuture<List<MemorySegment>> originalCopies(Stripe stripe, ExtentSlot original, int block) {
+  CompletableFuture<List<MemorySegment>> originalCopies(
+      Stripe stripe, ExtentSlot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
     }
@@ -151,7 +154,8 @@ public final class StripeReader {
                     RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }
 
-  CompletableFuture<MemorySegment> fetchBlock(ExtentSlot extent, ReplicaLocation replica, int block) {
+  CompletableFuture<MemorySegment> fetchBlock(
+      ExtentSlot extent, ReplicaLocation replica, int block) {
     return fetch(extent, replica, (long) block * blockBytes, blockBytes);
   }
 
@@ -178,7 +182,8 @@ public final class StripeReader {
       var bytes = MemorySegment.ofArray(new byte[(int) known.firstEntry().getValue().byteSize()]);
       var wanted = new TreeMap<Integer, MemorySegment>();
       wanted.put(fragment, bytes);
-      new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.fastest()).compute(known, wanted);
+      new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.fastest())
+          .compute(known, wanted);
       return bytes;
     });
   }
@@ -187,7 +192,8 @@ public final class StripeReader {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, ExtentSlot original, int block) {
+  private CompletableFuture<MemorySegment> originalBlock(
+      Stripe stripe, ExtentSlot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }

@@ -56,7 +56,8 @@ public record StripeRowCheck(List<ReadFailure> readFailures, boolean consistent)
           blocks.addAll(originals);
           return reader
               .loop()
-              .runBlocking(() -> known.size() < stripe.data() || isConsistent(stripe, known, blocks));
+              .runBlocking(
+                  () -> known.size() < stripe.data() || isConsistent(stripe, known, blocks));
         })
         .thenApply(consistent -> new StripeRowCheck(List.copyOf(unread), consistent));
   }
@@ -81,7 +82,8 @@ public record StripeRowCheck(List<ReadFailure> readFailures, boolean consistent)
             block.fragment(), MemorySegment.ofArray(new byte[(int) block.bytes().byteSize()]));
       }
     }
-    new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.java()).compute(known, expected);
+    new ReedSolomonCodec(stripe.data(), stripe.parity(), ErasureEngine.java())
+        .compute(known, expected);
     expected.putAll(known);
     return blocks.stream()
         .allMatch(block -> block.bytes().mismatch(expected.get(block.fragment())) < 0);

@@ -80,7 +80,8 @@ class ReedSolomonCodecTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(2), fragments.subMap(2, 3)))
         .withMessageContaining("[8, 9]");
-    assertThatIllegalArgumentException().isThrownBy(() -> new ReedSolomonCodec(200, 57, ErasureEngine.java()));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new ReedSolomonCodec(200, 57, ErasureEngine.java()));
   }
 
   private SortedMap<Integer, MemorySegment> encoded(
@@ -89,7 +90,8 @@ class ReedSolomonCodecTest {
     for (int number = 0; number < data + parity; number++) {
       fragments.put(number, noise(lengthBytes));
     }
-    new ReedSolomonCodec(data, parity, engine).compute(fragments.headMap(data), fragments.tailMap(data));
+    new ReedSolomonCodec(data, parity, engine)
+        .compute(fragments.headMap(data), fragments.tailMap(data));
     return fragments;
   }
 

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -50,7 +50,8 @@ class StripeReaderTest {
   private final byte[][] disks = new byte[7][3 * BLOCK];
   private final Map<Integer, CompletableFuture<DatanodeRequest.DataReply>> faults = new HashMap<>();
   private final List<Integer> asked = new ArrayList<>();
-  private final List<ExtentSlot> fragments = IntStream.range(0, 5).mapToObj(n -> slot(n, n)).toList();
+  private final List<ExtentSlot> fragments =
+      IntStream.range(0, 5).mapToObj(n -> slot(n, n)).toList();
   private final Stripe unfinished = new Stripe(3, BLOCKS, fragments, slot(5, 5, 6));
   private final Stripe stripe = new Stripe(3, BLOCKS, fragments, null);
 
@@ -128,7 +129,9 @@ class StripeReaderTest {
       }
     }
     fail(4, Code.DAMAGED);
-    assertThat(check(stripe, 2).readFailures()).extracting(StripeRowCheck.ReadFailure::node).containsExactly("n4");
+    assertThat(check(stripe, 2).readFailures())
+        .extracting(StripeRowCheck.ReadFailure::node)
+        .containsExactly("n4");
   }
 
   @Test
@@ -189,7 +192,9 @@ class StripeReaderTest {
 
   private static ExtentSlot slot(int index, int... nodes) {
     var replicas =
-        Arrays.stream(nodes).mapToObj(n -> new ReplicaLocation("n" + n, "n" + n, "", false)).toList();
+        Arrays.stream(nodes)
+            .mapToObj(n -> new ReplicaLocation("n" + n, "n" + n, "", false))
+            .toList();
     return new ExtentSlot(index, 100 + index, 1, true, replicas);
   }
 }

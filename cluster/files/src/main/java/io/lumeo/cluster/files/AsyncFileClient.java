@@ -3,8 +3,8 @@ package io.lumeo.cluster.files;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// An asynchronous client for the files of a cluster; [ClusterFileStore] is the blocking form. Results
-/// fail with a [io.lumeo.cluster.protocol.ClusterException].
+/// An asynchronous client for the files of a cluster; [ClusterFileStore] is the blocking form.
+/// Results fail with a [io.lumeo.cluster.protocol.ClusterException].
 ///
 /// Confined to the event loop.
 public final class AsyncFileClient {
@@ -36,7 +36,8 @@ public final class AsyncFileClient {
   /// Creates a client. May be called from any thread.
   ///
   /// @param gateway must use the same loop and settings, and serve no other file client
-  public AsyncFileClient(EventLoop loop, RpcTransport network, Gateway gateway, Gateway.Settings settings) {
+  public AsyncFileClient(
+      EventLoop loop, RpcTransport network, Gateway gateway, Gateway.Settings settings) {
     this.gateway = gateway;
     context =
         new FileClientContext(
@@ -144,6 +145,7 @@ public final class AsyncFileClient {
   }
 
   private SegmentWriter writer(RedundancyPolicy redundancy) {
-    return writers.computeIfAbsent(redundancy, _ -> new SegmentWriter(context, gateway, redundancy));
+    return writers.computeIfAbsent(
+        redundancy, _ -> new SegmentWriter(context, gateway, redundancy));
   }
 }

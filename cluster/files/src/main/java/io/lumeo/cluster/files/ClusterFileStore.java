@@ -6,20 +6,20 @@ import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.network.TlsRpcTransport;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.Closeable;
 import java.io.IOException;
@@ -44,8 +44,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The [VersionedFileStore] of a cluster: a blocking wrapper around [AsyncFileClient]. An upload uses up to 24
-/// MiB of memory and a download up to 12 MiB. Thread-safe.
+/// The [VersionedFileStore] of a cluster: a blocking wrapper around [AsyncFileClient]. An upload
+/// uses up to 24 MiB of memory and a download up to 12 MiB. Thread-safe.
 public final class ClusterFileStore implements VersionedFileStore, Closeable {
   private static final System.Logger LOG = System.getLogger(ClusterFileStore.class.getName());
 
@@ -155,12 +155,13 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// @param failures the error for each segment that could not be rewritten or reread
   public record RepairResult(List<FileDefect> repaired, SortedMap<Long, String> failures) {}
 
-  /// Repairs the [silent][FileDefect#silent] defects found by [#verify]; the masters repair the others. A
-  /// failed segment does not stop the rest.
+  /// Repairs the [silent][FileDefect#silent] defects found by [#verify]; the masters repair the
+  /// others. A failed segment does not stop the rest.
   ///
   /// @param progress receives the rewritten and total numbers of segments
   /// @throws IOException if the thread is interrupted
-  public RepairResult repair(FileVersion file, List<FileDefect> defects, BiConsumer<Long, Long> progress)
+  public RepairResult repair(
+      FileVersion file, List<FileDefect> defects, BiConsumer<Long, Long> progress)
       throws IOException {
     var silent = defects.stream().filter(FileDefect::silent).toList();
     var segments = silent.stream().map(FileDefect::segment).distinct().toList();
@@ -184,7 +185,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private boolean isRepaired(FileVersion file, FileDefect defect) throws IOException {
-    var left = verify(reader(file), defect.position(), defect.position() + defect.lengthBytes(), _ -> {});
+    var left =
+        verify(reader(file), defect.position(), defect.position() + defect.lengthBytes(), _ -> {});
     return left.stream().noneMatch(FileDefect::damaged);
   }
 
@@ -195,7 +197,10 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
 
   @Override
   public FileVersion copy(
-      long sourceId, String path, @Nullable Map<String, String> metadata, FilePrecondition precondition)
+      long sourceId,
+      String path,
+      @Nullable Map<String, String> metadata,
+      FilePrecondition precondition)
       throws IOException {
     var source = requireVersion(sourceId);
     var sorted = metadata == null ? null : new TreeMap<>(metadata);
@@ -208,7 +213,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   @Override
-  public Optional<FileVersion> delete(String path, FilePrecondition precondition) throws IOException {
+  public Optional<FileVersion> delete(String path, FilePrecondition precondition)
+      throws IOException {
     return Optional.ofNullable(change(new FileChange.Delete(path, precondition)).version());
   }
 
@@ -234,8 +240,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   @Override
-  public MultipartUpload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
-      throws IOException {
+  public MultipartUpload.Part putPart(
+      long upload, int number, InputStream body, Supplier<String> checksum) throws IOException {
     var begun = requireUpload(upload);
     var partChecksum = new StringBuilder();
     var stored =
@@ -245,16 +251,23 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
             Long.MAX_VALUE,
             () -> {
               partChecksum.append(checksum.get());
-              return content -> new FileChange.PutPart(upload, number, content, partChecksum.toString());
+              return content ->
+                  new FileChange.PutPart(upload, number, content, partChecksum.toString());
             });
     var changed = stored.changed();
     return new MultipartUpload.Part(
-        number, changed.id(), stored.sizeBytes(), stored.etag(), partChecksum.toString(), changed.at());
+        number,
+        changed.id(),
+        stored.sizeBytes(),
+        stored.etag(),
+        partChecksum.toString(),
+        changed.at());
   }
 
   @Override
   public Optional<MultipartUpload> upload(long id) throws IOException {
-    return Optional.ofNullable(call(new FileRequest.GetUpload(id, MultipartUpload.MAX_PARTS)).upload());
+    return Optional.ofNullable(
+        call(new FileRequest.GetUpload(id, MultipartUpload.MAX_PARTS)).upload());
   }
 
   @Override
@@ -388,8 +401,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     onClose.run();
   }
 
-  private List<FileDefect> verify(FileVersionReader reader, long from, long end, LongConsumer progress)
-      throws IOException {
+  private List<FileDefect> verify(
+      FileVersionReader reader, long from, long end, LongConsumer progress) throws IOException {
     var defects = new ArrayList<FileDefect>();
     for (long done = from; done < end; ) {
       long position = done;
@@ -441,7 +454,9 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
           var etag = EtagCalculator.of(digest);
           var change = atEnd.get();
           return new UploadResult(
-              bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change)), sizeBytes, etag);
+              bridge.call(() -> pendingUpload.finish(bytes, kept, etag, name, change)),
+              sizeBytes,
+              etag);
         }
         earlier = appended;
         in.unread(next);

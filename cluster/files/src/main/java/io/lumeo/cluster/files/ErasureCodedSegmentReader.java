@@ -2,8 +2,8 @@ package io.lumeo.cluster.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.erasure.StripeRowCheck;
 import io.lumeo.cluster.erasure.StripeReader;
+import io.lumeo.cluster.erasure.StripeRowCheck;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Stripe;
@@ -46,7 +46,8 @@ final class ErasureCodedSegmentReader {
     var defects = new LinkedHashSet<FileDefect>();
     for (var fragment : stripe.fragments()) {
       if (fragment.current().isEmpty()) {
-        defects.add(FileDefect.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
+        defects.add(
+            FileDefect.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
       }
     }
     var checks = new ArrayList<CompletableFuture<?>>();
@@ -63,13 +64,16 @@ final class ErasureCodedSegmentReader {
             failure -> {
               boolean damaged = failure.code() == Code.DAMAGED;
               return completedFuture(
-                  defects.add(FileDefect.of(chunk, "", damaged, "too few intact fragments to read this range")));
+                  defects.add(
+                      FileDefect.of(
+                          chunk, "", damaged, "too few intact fragments to read this range")));
             }));
     return FileClientContext.all(checks).thenApply(_ -> List.copyOf(defects));
   }
 
   /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
-  private CompletableFuture<MemorySegment> readWithout(SpanChunk chunk, Stripe stripe, int suspect) {
+  private CompletableFuture<MemorySegment> readWithout(
+      SpanChunk chunk, Stripe stripe, int suspect) {
     if (suspect == stripe.fragments().size()) {
       return unreadable(chunk, true, "its fragments do not match the uploaded data");
     }

@@ -33,7 +33,8 @@ final class EventLoopBridge {
     var _ = result.whenComplete((_, _) -> unfinished.remove(key));
     var failure = ended;
     if (failure == null) {
-      loop.execute(() -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
+      loop.execute(
+          () -> loop.onComplete(work.get(), result::complete, result::completeExceptionally));
     } else {
       result.completeExceptionally(failure);
     }

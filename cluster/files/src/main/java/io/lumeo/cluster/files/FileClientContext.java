@@ -1,14 +1,14 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.files.FileChange;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,8 @@ record FileClientContext(
         loop.schedule(
             limit,
             () -> result.completeExceptionally(new ClusterException(Code.UNREACHABLE, message)));
-    loop.onComplete(andFinally(work, timer::cancel), result::complete, result::completeExceptionally);
+    loop.onComplete(
+        andFinally(work, timer::cancel), result::complete, result::completeExceptionally);
     return result;
   }
 
@@ -66,7 +67,8 @@ record FileClientContext(
     loop.onComplete(
         first,
         _ -> loop.onComplete(success.get(), result::complete, result::completeExceptionally),
-        cause -> loop.onComplete(failure.apply(cause), result::complete, result::completeExceptionally));
+        cause ->
+            loop.onComplete(failure.apply(cause), result::complete, result::completeExceptionally));
     return result;
   }
 

@@ -8,7 +8,7 @@ import java.util.List;
 /// @param node the datanode, or empty if the copy is missing
 /// @param damaged whether the data is corrupt rather than unreadable
 /// @param silent whether the datanodes' checksums are valid, so that only a client can detect the
-///     damage
+///   damage
 public record FileDefect(
     long position,
     long lengthBytes,
@@ -37,7 +37,8 @@ public record FileDefect(
         }
         long both = other.lengthBytes + lengthBytes;
         defects.set(
-            index, new FileDefect(other.position, both, segment, node, damaged, silent, other.problem));
+            index,
+            new FileDefect(other.position, both, segment, node, damaged, silent, other.problem));
         return;
       }
     }

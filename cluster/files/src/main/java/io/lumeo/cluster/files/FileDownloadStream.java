@@ -19,7 +19,12 @@ final class FileDownloadStream extends InputStream {
   private long requested;
   private ByteBuffer window = ByteBuffer.allocate(0);
 
-  FileDownloadStream(EventLoopBridge bridge, FileVersionReader reader, int windowBytes, long offset, long lengthBytes) {
+  FileDownloadStream(
+      EventLoopBridge bridge,
+      FileVersionReader reader,
+      int windowBytes,
+      long offset,
+      long lengthBytes) {
     this.bridge = bridge;
     this.reader = reader;
     this.windowBytes = windowBytes;

@@ -4,16 +4,16 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
-import io.lumeo.cluster.files.SpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.files.RecoveredFile.State;
+import io.lumeo.cluster.files.SpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
@@ -63,7 +63,10 @@ public final class FileRecovery {
     }
 
     Instant at() {
-      return parts.stream().map(it -> it.header().at()).max(Comparator.naturalOrder()).orElseThrow();
+      return parts.stream()
+          .map(it -> it.header().at())
+          .max(Comparator.naturalOrder())
+          .orElseThrow();
     }
 
     long sizeBytes() {
@@ -86,7 +89,8 @@ public final class FileRecovery {
   private final Options options;
   private final RestoreReport report;
 
-  private FileRecovery(AdminClient admin, ClusterFileStore files, Options options) throws IOException {
+  private FileRecovery(AdminClient admin, ClusterFileStore files, Options options)
+      throws IOException {
     this.admin = admin;
     this.files = files;
     this.options = options;
@@ -96,7 +100,8 @@ public final class FileRecovery {
   /// Scans all candidate segments, which takes as long as downloading them.
   ///
   /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
-  public static Result run(AdminClient admin, Options options, ProgressMonitor progress) throws IOException {
+  public static Result run(AdminClient admin, Options options, ProgressMonitor progress)
+      throws IOException {
     try (var files = ClusterFileStore.open(admin)) {
       return new FileRecovery(admin, files, options).run(progress);
     }
@@ -131,7 +136,8 @@ public final class FileRecovery {
     return new Result(done, List.copyOf(segments), problems);
   }
 
-  private static List<String> scanAll(List<OrphanSegment> all, SpanHeaderScanner scan, ProgressMonitor progress)
+  private static List<String> scanAll(
+      List<OrphanSegment> all, SpanHeaderScanner scan, ProgressMonitor progress)
       throws IOException {
     var problems = new ArrayList<String>();
     int done = 0;
@@ -153,7 +159,8 @@ public final class FileRecovery {
       var name = located.header().name();
       uploads
           .computeIfAbsent(
-              new Key(name.path(), name.upload(), name.upload() == 0 ? located.header().etag() : ""),
+              new Key(
+                  name.path(), name.upload(), name.upload() == 0 ? located.header().etag() : ""),
               _ -> new TreeMap<>())
           .merge(
               Math.max(0, name.part()),
@@ -185,8 +192,9 @@ public final class FileRecovery {
           && !file.deleteMarker()
           && isFromBackup(file)
           && !saved.contains(file.etag())) {
-        var problem = "no span header refers to its data; if it was deleted after the backup, delete"
-            + " it again";
+        var problem =
+            "no span header refers to its data; if it was deleted after the backup, delete"
+                + " it again";
         lost.add(
             new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
       }
@@ -202,7 +210,9 @@ public final class FileRecovery {
       throws IOException {
     var path = version.name().path();
     var existing = files.head(path);
-    if (existing.isPresent() && existing.get().etag().equals(version.etag()) && isReadable(existing.get())) {
+    if (existing.isPresent()
+        && existing.get().etag().equals(version.etag())
+        && isReadable(existing.get())) {
       return result(version, State.PRESENT, path, "");
     }
     boolean isLatest = !version.isMultipart() && version.equals(pathVersions.getFirst());
@@ -225,7 +235,8 @@ public final class FileRecovery {
   }
 
   /// Puts the first of `pathVersions` at its own path.
-  private RecoveredFile replace(Optional<FileVersion> existing, List<Version> pathVersions, OrphanSpanReader spans)
+  private RecoveredFile replace(
+      Optional<FileVersion> existing, List<Version> pathVersions, OrphanSpanReader spans)
       throws IOException {
     var version = pathVersions.getFirst();
     var path = version.name().path();
@@ -268,7 +279,8 @@ public final class FileRecovery {
     return "%searlier-%s/%s".formatted(options.directory(), etag, path);
   }
 
-  private void store(Version version, OrphanSpanReader spans, String target, FilePrecondition precondition)
+  private void store(
+      Version version, OrphanSpanReader spans, String target, FilePrecondition precondition)
       throws IOException {
     if (version.isMultipart()
         && version.parts().getLast().header().name().part() != version.parts().size()) {

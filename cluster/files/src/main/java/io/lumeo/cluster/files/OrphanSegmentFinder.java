@@ -7,14 +7,14 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.RestoreReport;
@@ -43,7 +43,8 @@ final class OrphanSegmentFinder {
   /// @param sizeBytes the end of the written data
   record OrphanSegment(String id, long key, FileSegment segment, int sizeBytes) {}
 
-  private record LabeledReplica(ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
+  private record LabeledReplica(
+      ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
 
   private final AdminClient admin;
   private final ClusterStatus status;
@@ -93,11 +94,12 @@ final class OrphanSegmentFinder {
     }
     for (var found : report.orphans()) {
       var group = requireNonNull(replicasByGroup.get(found.id()));
-      var candidateLayouts = group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
+      var candidateLayouts =
+          group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
       if (candidateLayouts.isEmpty() && mayBeSegment(found)) {
         problems.add(
             ("cannot read %s; start its datanodes and, if it is erasure-coded, set a rule"
-                + " with its scheme")
+                    + " with its scheme")
                 .formatted(found.id()));
       }
       for (var segment : candidateLayouts) {
@@ -132,8 +134,8 @@ final class OrphanSegmentFinder {
             && found.sizeBytes() == status.geometry().extentBytes());
   }
 
-  private List<FileSegment> candidateLayouts(RestoreReport.OrphanGroup found, List<LabeledReplica> group)
-      throws IOException {
+  private List<FileSegment> candidateLayouts(
+      RestoreReport.OrphanGroup found, List<LabeledReplica> group) throws IOException {
     return switch (found.kind()) {
       case NEW_VOLUME ->
           mayBeSegment(found)
@@ -165,7 +167,8 @@ final class OrphanSegmentFinder {
         .filter(stripe -> !stripe.fragments().getLast().current().isEmpty())
         .filter(stripe -> present(stripe) >= stripe.data())
         .distinct()
-        .map(stripe -> new FileSegment(0, 0, RedundancyPolicy.DEFAULT, stripe.fragments().getFirst(), stripe))
+        .map(stripe ->
+            new FileSegment(0, 0, RedundancyPolicy.DEFAULT, stripe.fragments().getFirst(), stripe))
         .toList();
   }
 
@@ -187,7 +190,9 @@ final class OrphanSegmentFinder {
   private static ExtentSlot newest(int slot, List<LabeledReplica> group) {
     var all = group.stream().filter(it -> it.label().slot() == slot).toList();
     var newest =
-        all.stream().map(LabeledReplica::report).max(Comparator.comparingLong(ReplicaReport::generation));
+        all.stream()
+            .map(LabeledReplica::report)
+            .max(Comparator.comparingLong(ReplicaReport::generation));
     long pid = newest.map(ReplicaReport::pid).orElse(0L);
     long generation = newest.map(ReplicaReport::generation).orElse(0L);
     var replicas =
@@ -198,7 +203,8 @@ final class OrphanSegmentFinder {
     return new ExtentSlot(slot, pid, generation, false, replicas);
   }
 
-  private OrphanSegment toOrphanSegment(String id, long key, FileSegment segment) throws IOException {
+  private OrphanSegment toOrphanSegment(String id, long key, FileSegment segment)
+      throws IOException {
     var stripe = segment.stripe();
     int blocks = stripe != null ? stripe.blocks() : writtenBlocks(id, segment.slot());
     return new OrphanSegment(id, key, segment, blocks * status.geometry().blockBytes());

@@ -33,7 +33,8 @@ final class OrphanSpanReader {
   private final SpanHeaderScanner scan;
   private final Set<String> used = new TreeSet<>();
 
-  OrphanSpanReader(AdminClient admin, ClusterFileStore files, List<OrphanSegment> all, SpanHeaderScanner scan) {
+  OrphanSpanReader(
+      AdminClient admin, ClusterFileStore files, List<OrphanSegment> all, SpanHeaderScanner scan) {
     this.admin = admin;
     this.files = files;
     this.scan = scan;
@@ -78,10 +79,13 @@ final class OrphanSpanReader {
   private byte[] readEarlier(FileSpan span) throws IOException {
     long key = ReplicaLabel.key(FileSegment.volume(span.segment()));
     var locations = new ArrayList<SpanLocation>();
-    byKey.getOrDefault(key, List.of()).forEach(it -> locations.add(new SpanLocation(it, span.offset())));
+    byKey
+        .getOrDefault(key, List.of())
+        .forEach(it -> locations.add(new SpanLocation(it, span.offset())));
     if (locations.isEmpty()) {
       OrphanSegmentFinder.findKnown(admin, span.segment())
-          .ifPresent(it -> locations.add(new SpanLocation(new OrphanSegment("", key, it, 0), span.offset())));
+          .ifPresent(it ->
+              locations.add(new SpanLocation(new OrphanSegment("", key, it, 0), span.offset())));
     }
     locations.addAll(scan.locationsOf(span));
     return read(span, locations);

@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// Calls may be pipelined: a span is sent while the previous one is flushed, and spans commit in
 /// order. After one call fails, all later calls fail.
 ///
-/// Confined to the loop of its [AsyncFileClient]. Data must be on the heap, at most [FileSpan#maxBytes] per
-/// call, and never modified.
+/// Confined to the loop of its [AsyncFileClient]. Data must be on the heap, at most
+/// [FileSpan#maxBytes] per call, and never modified.
 public final class PendingUpload {
   private final FileClientContext context;
   private final Function<RedundancyPolicy, SegmentWriter> writers;
@@ -45,7 +45,8 @@ public final class PendingUpload {
   }
 
   /// Appends at least one byte. After a failure the upload must be discarded.
-  public CompletableFuture<FileRequest.ChangeReply> append(MemorySegment bytes, RedundancyPolicy redundancy) {
+  public CompletableFuture<FileRequest.ChangeReply> append(
+      MemorySegment bytes, RedundancyPolicy redundancy) {
     if (!begun) {
       begun = true;
       scheduleRenewal();
@@ -85,8 +86,8 @@ public final class PendingUpload {
     }
     var changed =
         bytes.byteSize() == 0
-            ? lastCommitted.thenCompose(
-                _ -> context.change(change.apply(new FileChange.UploadContent(id, spans, null, etag))))
+            ? lastCommitted.thenCompose(_ ->
+                context.change(change.apply(new FileChange.UploadContent(id, spans, null, etag))))
             : store(
                 bytes,
                 redundancy,
@@ -104,7 +105,8 @@ public final class PendingUpload {
         : completedFuture(Ack.OK);
   }
 
-  private SpanHeader header(UploadTarget name, String etag, int lengthBytes, List<Integer> checksums) {
+  private SpanHeader header(
+      UploadTarget name, String etag, int lengthBytes, List<Integer> checksums) {
     var all = new ArrayList<>(locations.values());
     all.add(new FileSpan(0, 0, lengthBytes, checksums));
     return new SpanHeader(context.loop().now(), name, etag, all);
@@ -120,9 +122,13 @@ public final class PendingUpload {
     var order = new SegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
     var committed =
         lastWritten.thenCompose(_ ->
-            writers.apply(redundancy).store(bytes, checksums, order, header.apply(checksums), change));
+            writers
+                .apply(redundancy)
+                .store(bytes, checksums, order, header.apply(checksums), change));
     // If it fails before it is written, the next is not even begun.
-    context.loop().onComplete(committed, _ -> written.complete(Ack.OK), written::completeExceptionally);
+    context
+        .loop()
+        .onComplete(committed, _ -> written.complete(Ack.OK), written::completeExceptionally);
     lastWritten = written;
     lastCommitted = committed;
     return committed;
@@ -136,7 +142,8 @@ public final class PendingUpload {
             context.timings().lease(),
             () -> {
               if (!ended) {
-                context.ignoreResult(context.callMaster(new FileRequest.RenewPendingUploads(List.of(id))));
+                context.ignoreResult(
+                    context.callMaster(new FileRequest.RenewPendingUploads(List.of(id))));
                 scheduleRenewal();
               }
             });

@@ -8,7 +8,7 @@ import java.time.Instant;
 /// @param uploadedAt the time by the uploader's clock
 /// @param storedAs the new path, also in a dry run
 /// @param problem the reason for [State#LOST], or the paths of the other versions for
-///     [State#CONTESTED]; otherwise empty
+///   [State#CONTESTED]; otherwise empty
 public record RecoveredFile(
     String path, long sizeBytes, Instant uploadedAt, State state, String storedAs, String problem) {
   /// The outcome for a file.

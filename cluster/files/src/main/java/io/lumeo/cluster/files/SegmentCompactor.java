@@ -4,15 +4,15 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -31,7 +31,9 @@ final class SegmentCompactor {
   private final Function<RedundancyPolicy, SegmentWriter> writers;
 
   SegmentCompactor(
-      FileClientContext context, SegmentReader reader, Function<RedundancyPolicy, SegmentWriter> writers) {
+      FileClientContext context,
+      SegmentReader reader,
+      Function<RedundancyPolicy, SegmentWriter> writers) {
     this.context = context;
     this.reader = reader;
     this.writers = writers;
@@ -62,7 +64,9 @@ final class SegmentCompactor {
 
   private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
     var moved =
-        context.callMaster(new FileRequest.ListSpans(segment, fromOffset)).thenCompose(this::moveBatch);
+        context
+            .callMaster(new FileRequest.ListSpans(segment, fromOffset))
+            .thenCompose(this::moveBatch);
     context
         .loop()
         .onComplete(
@@ -125,7 +129,8 @@ final class SegmentCompactor {
       return completedFuture(Optional.empty());
     }
     int maxBytes =
-        Math.min(FileSpan.headerBytes(geometry) + span.lengthBytes() / 2, FileSpan.chunkBytes(geometry));
+        Math.min(
+            FileSpan.headerBytes(geometry) + span.lengthBytes() / 2, FileSpan.chunkBytes(geometry));
     long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
     return reader
         .read(SpanChunk.unverified(segment, end - SpanHeader.TAIL_BYTES, Integer.BYTES))
@@ -138,14 +143,17 @@ final class SegmentCompactor {
                   .thenApply(bytes ->
                       SpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
                           .filter(header -> !header.name().equals(UploadTarget.NONE))
-                          .map(it -> new SpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
+                          .map(it ->
+                              new SpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
         });
   }
 
   /// A span that has been deleted needs no copy, and a damaged one must not hold up the others.
   private static CompletableFuture<Ack> skip(FileSpan span, ClusterException failure) {
     if (failure.code() == Code.DAMAGED) {
-      LOG.log(Level.WARNING, () -> "cannot compact segment " + span.segment() + ": " + failure.getMessage());
+      LOG.log(
+          Level.WARNING,
+          () -> "cannot compact segment " + span.segment() + ": " + failure.getMessage());
     } else if (failure.code() != Code.NOT_FOUND) {
       return failedFuture(failure);
     }

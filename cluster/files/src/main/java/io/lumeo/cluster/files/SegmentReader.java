@@ -29,7 +29,7 @@ final class SegmentReader {
   /// Used when no datanode has a replica.
   private static final String DATA_LOST_HINT =
       ("the data is gone, possibly because the file was deleted or moved after the backup"
-          + " that the masters were restored from; see %s")
+              + " that the masters were restored from; see %s")
           .formatted(RemedyAction.SHOW_RESTORE.of().command());
 
   private final FileClientContext context;
@@ -63,7 +63,8 @@ final class SegmentReader {
     int wanted = chunk.segment().redundancy().replicas();
     if (replicas.size() < wanted) {
       defects.add(
-          FileDefect.of(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+          FileDefect.of(
+              chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
     }
     var reads = new ArrayList<CompletableFuture<Boolean>>();
     for (var replica : replicas) {
@@ -85,7 +86,10 @@ final class SegmentReader {
         failure -> {
           defects.add(toDefect(chunk, rest.getFirst(), failure));
           return read(
-              chunk, rest.subList(1, rest.size()), defects, gone && failure.code() == Code.NOT_FOUND);
+              chunk,
+              rest.subList(1, rest.size()),
+              defects,
+              gone && failure.code() == Code.NOT_FOUND);
         });
   }
 
@@ -116,7 +120,9 @@ final class SegmentReader {
   /// Responsive replicas first, then local ones; ties rotate by extent.
   private List<ReplicaLocation> readOrder(SpanChunk chunk) {
     long now = context.loop().nanos();
-    unreachableNanos.values().removeIf(since -> now - since > 2 * context.timings().down().toNanos());
+    unreachableNanos
+        .values()
+        .removeIf(since -> now - since > 2 * context.timings().down().toNanos());
     var replicas = new ArrayList<>(chunk.segment().slot().current());
     Collections.rotate(replicas, (int) chunk.segment().slot().pid());
     replicas.sort(
@@ -126,7 +132,8 @@ final class SegmentReader {
     return replicas;
   }
 
-  private static ClusterException unreadable(SpanChunk chunk, List<FileDefect> defects, boolean gone) {
+  private static ClusterException unreadable(
+      SpanChunk chunk, List<FileDefect> defects, boolean gone) {
     boolean damaged = !defects.isEmpty() && defects.stream().allMatch(FileDefect::damaged);
     return new ClusterException(
         damaged ? Code.DAMAGED : Code.FAILED,
@@ -137,10 +144,13 @@ final class SegmentReader {
                 defects.stream()
                     .map(defect -> defect.node() + ": " + defect.problem())
                     .collect(Collectors.joining("; ")),
-                damaged ? "upload the file again" : gone ? DATA_LOST_HINT : "start one of these datanodes"));
+                damaged
+                    ? "upload the file again"
+                    : gone ? DATA_LOST_HINT : "start one of these datanodes"));
   }
 
-  private static FileDefect toDefect(SpanChunk chunk, ReplicaLocation replica, ClusterException failure) {
+  private static FileDefect toDefect(
+      SpanChunk chunk, ReplicaLocation replica, ClusterException failure) {
     if (UPLOAD_MISMATCH.equals(failure.getMessage())) {
       return FileDefect.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH);
     }

@@ -6,15 +6,15 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one segment
-/// attached, allocates another when that is full or fails, and releases it when idle.
+/// Appends the spans of concurrent uploads to segments of one [RedundancyPolicy]. It keeps one
+/// segment attached, allocates another when that is full or fails, and releases it when idle.
 final class SegmentWriter {
   /// How many segments a span is tried in.
   private static final int MAX_ATTEMPTS = 4;
@@ -93,7 +93,8 @@ final class SegmentWriter {
       CommitOrder order,
       @Nullable SpanHeader named,
       Function<FileChange.WrittenSpan, FileChange> change) {
-    return new SpanWrite(bytes, checksums, order, headerFor(bytes, checksums, named), change).begin();
+    return new SpanWrite(bytes, checksums, order, headerFor(bytes, checksums, named), change)
+        .begin();
   }
 
   /// Releases the segment so that another writer can append to it.
@@ -176,10 +177,13 @@ final class SegmentWriter {
     /// The spans of large files begin at a block, so that datanodes write whole ones.
     private int offsetIn(OpenSegment open) {
       if (header != null) {
-        return (int) Math.ceilDiv(open.endBytes, SpanHeader.ALIGNMENT) * SpanHeader.ALIGNMENT + headerBytes;
+        return (int) Math.ceilDiv(open.endBytes, SpanHeader.ALIGNMENT) * SpanHeader.ALIGNMENT
+            + headerBytes;
       }
       long unit =
-          bytes.byteSize() == FileSpan.maxBytes(context.geometry()) ? context.geometry().blockBytes() : 1;
+          bytes.byteSize() == FileSpan.maxBytes(context.geometry())
+              ? context.geometry().blockBytes()
+              : 1;
       return Math.toIntExact(Math.ceilDiv(open.endBytes, unit) * unit);
     }
 
@@ -204,8 +208,10 @@ final class SegmentWriter {
       if (header == null) {
         return bytes;
       }
-      var encoded = header.encode(ReplicaLabel.key(FileSegment.volume(open.id)), offset - headerBytes);
-      var both = MemorySegment.ofArray(Arrays.copyOf(encoded, headerBytes + (int) bytes.byteSize()));
+      var encoded =
+          header.encode(ReplicaLabel.key(FileSegment.volume(open.id)), offset - headerBytes);
+      var both =
+          MemorySegment.ofArray(Arrays.copyOf(encoded, headerBytes + (int) bytes.byteSize()));
       both.asSlice(headerBytes).copyFrom(bytes);
       return both;
     }
@@ -216,10 +222,13 @@ final class SegmentWriter {
       return FileClientContext.recover(
           context.change(change.apply(written)),
           failure ->
-              failure.code() == Code.LEASE_LOST ? retryElsewhere(open, failure) : failedFuture(failure));
+              failure.code() == Code.LEASE_LOST
+                  ? retryElsewhere(open, failure)
+                  : failedFuture(failure));
     }
 
-    private CompletableFuture<FileRequest.ChangeReply> retryElsewhere(OpenSegment open, ClusterException failure) {
+    private CompletableFuture<FileRequest.ChangeReply> retryElsewhere(
+        OpenSegment open, ClusterException failure) {
       failedSegment = open.id;
       open.failed = true;
       retire(open);

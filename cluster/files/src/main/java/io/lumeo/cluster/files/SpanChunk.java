@@ -1,7 +1,7 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import java.lang.foreign.MemorySegment;
@@ -27,19 +27,22 @@ record SpanChunk(
     return chunks;
   }
 
-  static List<SpanChunk> of(FileRequest.SpanPage page, FileSpan span, long position, ExtentGeometry geometry) {
+  static List<SpanChunk> of(
+      FileRequest.SpanPage page, FileSpan span, long position, ExtentGeometry geometry) {
     var segment =
         page.segments().stream().filter(it -> it.id() == span.segment()).findAny().orElseThrow();
     return of(segment, span, position, geometry);
   }
 
-  static List<SpanChunk> of(FileSegment segment, FileSpan span, long position, ExtentGeometry geometry) {
+  static List<SpanChunk> of(
+      FileSegment segment, FileSpan span, long position, ExtentGeometry geometry) {
     int chunkBytes = FileSpan.chunkBytes(geometry);
     var chunks = new ArrayList<SpanChunk>();
     for (int checksum : span.checksums()) {
       int skipped = chunks.size() * chunkBytes;
       int length = Math.min(chunkBytes, span.lengthBytes() - skipped);
-      chunks.add(new SpanChunk(position + skipped, segment, span.offset() + skipped, length, checksum));
+      chunks.add(
+          new SpanChunk(position + skipped, segment, span.offset() + skipped, length, checksum));
     }
     return chunks;
   }

@@ -80,7 +80,8 @@ record SpanHeader(Instant at, UploadTarget name, String etag, List<FileSpan> spa
   }
 
   /// Empty unless `bytes` are exactly one header that was written at this location.
-  static Optional<SpanHeader> decode(byte[] bytes, long segmentKey, int offset, ExtentGeometry geometry) {
+  static Optional<SpanHeader> decode(
+      byte[] bytes, long segmentKey, int offset, ExtentGeometry geometry) {
     var in = ByteBuffer.wrap(bytes);
     if (bytes.length < HEAD_BYTES + TAIL_BYTES
         || in.getLong(0) != MAGIC

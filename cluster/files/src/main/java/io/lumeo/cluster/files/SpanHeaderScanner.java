@@ -55,10 +55,14 @@ final class SpanHeaderScanner {
   /// @throws ClusterException if a range is unreadable; earlier results are kept
   void scan(OrphanSegment orphan) throws IOException {
     var window = new ScanBuffer(orphan);
-    int offset = Math.ceilDiv(orphan.segment().endBytes(), SpanHeader.ALIGNMENT) * SpanHeader.ALIGNMENT;
+    int offset =
+        Math.ceilDiv(orphan.segment().endBytes(), SpanHeader.ALIGNMENT) * SpanHeader.ALIGNMENT;
     while (offset <= orphan.sizeBytes() - SpanHeader.HEAD_BYTES) {
       var head = window.at(offset, SpanHeader.HEAD_BYTES);
-      int next = head.getLong(0) == SpanHeader.MAGIC ? parseHeader(window, offset, head.getInt(Long.BYTES)) : 0;
+      int next =
+          head.getLong(0) == SpanHeader.MAGIC
+              ? parseHeader(window, offset, head.getInt(Long.BYTES))
+              : 0;
       if (next == 0 && offset % geometry.blockBytes() == 0) {
         addFullSpanCandidate(window, offset);
       }

@@ -2,9 +2,9 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// that ends with `/`, and `..` is a name like any other.
 ///
 /// Calls block and are thread-safe. They fail with a [io.lumeo.cluster.protocol.ClusterException]:
-/// `NOT_FOUND`, `INVALID`, `STALE` for a [FilePrecondition], `NO_SPACE`, `DAMAGED`; after `UNREACHABLE`
-/// or `NOT_LEADER` a change may or may not have been made. An interrupt ends them with an
-/// `InterruptedIOException`.
+/// `NOT_FOUND`, `INVALID`, `STALE` for a [FilePrecondition], `NO_SPACE`, `DAMAGED`; after
+/// `UNREACHABLE` or `NOT_LEADER` a change may or may not have been made. An interrupt ends them
+/// with an `InterruptedIOException`.
 public interface VersionedFileStore {
   // Files
 
@@ -33,7 +33,7 @@ public interface VersionedFileStore {
   /// @param expectedBytes the size, or 0 if unknown; used only to choose the redundancy and buffers
   /// @param metadata read only after `body` has ended
   /// @throws IOException if the precondition or the write fails, or if `body` throws, in which case
-  ///     nothing is stored
+  ///   nothing is stored
   FileVersion put(
       String path,
       InputStream body,
@@ -75,9 +75,12 @@ public interface VersionedFileStore {
   ///
   /// @param metadata null to keep the source's
   /// @throws IOException if the source does not exist, the precondition fails, or no leader
-  ///     responds
+  ///   responds
   FileVersion copy(
-      long sourceId, String path, @Nullable Map<String, String> metadata, FilePrecondition precondition)
+      long sourceId,
+      String path,
+      @Nullable Map<String, String> metadata,
+      FilePrecondition precondition)
       throws IOException;
 
   /// Deletes a file according to its directory rule: permanently, or with a delete marker, which is
@@ -126,14 +129,15 @@ public interface VersionedFileStore {
   /// @param afterPath empty at first
   /// @param afterId `Long.MAX_VALUE` to leave out all uploads of `afterPath`
   /// @throws IOException if no leader responds
-  List<MultipartUpload> uploads(String prefix, String afterPath, long afterId, int limit) throws IOException;
+  List<MultipartUpload> uploads(String prefix, String afterPath, long afterId, int limit)
+      throws IOException;
 
   /// Publishes these parts as the latest version of the upload's path, and discards the others.
   ///
   /// @param parts as returned by this store, sorted by number
   /// @param extraMetadata added to the upload's metadata
   /// @throws IOException `STALE` if a part was replaced or the precondition fails, `NOT_FOUND` if
-  ///     the upload does not exist
+  ///   the upload does not exist
   FileVersion completeUpload(
       long upload,
       List<MultipartUpload.Part> parts,

@@ -13,13 +13,15 @@ class EtagCalculatorTest {
 
   @Test
   void aMultipartEtagIsThatOfS3() {
-    assertThat(EtagCalculator.multipart(List.of(EMPTY_MD5))).isEqualTo("59adb24ef3cdbe0297f05b395827453f-1");
+    assertThat(EtagCalculator.multipart(List.of(EMPTY_MD5)))
+        .isEqualTo("59adb24ef3cdbe0297f05b395827453f-1");
   }
 
   @Test
   void aStreamWithAnotherMd5FailsAtItsEnd() {
-    assertThatThrownBy(
-            () -> EtagCalculator.verifying(EMPTY_MD5, new ByteArrayInputStream(new byte[1])).readAllBytes())
+    assertThatThrownBy(() ->
+            EtagCalculator.verifying(EMPTY_MD5, new ByteArrayInputStream(new byte[1]))
+                .readAllBytes())
         .hasFieldOrPropertyWithValue("code", Code.INVALID);
   }
 }

@@ -4,14 +4,14 @@ import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.ScriptedNetwork;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
@@ -24,7 +24,9 @@ class SegmentReaderTest {
   private static final MemorySegment GOOD = MemorySegment.ofArray(new byte[] {1, 2});
   private static final MemorySegment CORRUPT = MemorySegment.ofArray(new byte[] {1, 3});
   private static final List<ReplicaLocation> REPLICAS =
-      List.of(new ReplicaLocation("a", "a", "host-a", false), new ReplicaLocation("b", "b", "host-b", false));
+      List.of(
+          new ReplicaLocation("a", "a", "host-a", false),
+          new ReplicaLocation("b", "b", "host-b", false));
 
   private final SimulatedClock clock = new SimulatedClock();
   private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, new Random(1));
@@ -39,7 +41,8 @@ class SegmentReaderTest {
               ExtentGeometry.STANDARD,
               ClusterTimeouts.STANDARD));
   private final FileSegment segment =
-      new FileSegment(1, 2, new RedundancyPolicy(2, null), new ExtentSlot(0, 1, 1, false, REPLICAS), null);
+      new FileSegment(
+          1, 2, new RedundancyPolicy(2, null), new ExtentSlot(0, 1, 1, false, REPLICAS), null);
   private final SpanChunk chunk = new SpanChunk(0, segment, 0, 2, SpanChecksums.ofChunk(GOOD));
 
   @Test

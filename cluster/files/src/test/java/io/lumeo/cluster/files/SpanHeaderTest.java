@@ -33,7 +33,8 @@ class SpanHeaderTest {
       var corrupt = bytes.clone();
       corrupt[at] ^= 1;
       assertThat(SpanHeader.decode(corrupt, 7, 64, ExtentGeometry.STANDARD)).isEmpty();
-      assertThat(SpanHeader.decode(Arrays.copyOf(bytes, at), 7, 64, ExtentGeometry.STANDARD)).isEmpty();
+      assertThat(SpanHeader.decode(Arrays.copyOf(bytes, at), 7, 64, ExtentGeometry.STANDARD))
+          .isEmpty();
     }
   }
 }

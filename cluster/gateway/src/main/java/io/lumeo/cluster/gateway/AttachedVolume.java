@@ -1,11 +1,11 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -101,7 +101,8 @@ public final class AttachedVolume {
         data.byteSize(),
         MESSAGE_BLOCKS,
         piece ->
-            new PendingWrite.Bytes(data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
+            new PendingWrite.Bytes(
+                data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
   }
 
   /// Zeroes a range.
@@ -235,8 +236,7 @@ public final class AttachedVolume {
 
   private CompletableFuture<Ack> releaseLease() {
     lease.release(
-        new ClusterException(
-            Code.LEASE_LOST, "volume %s is detached; reconnect".formatted(name)));
+        new ClusterException(Code.LEASE_LOST, "volume %s is detached; reconnect".formatted(name)));
     return lease.released();
   }
 
@@ -273,7 +273,10 @@ public final class AttachedVolume {
   }
 
   private CompletableFuture<Ack> change(
-      long offset, long lengthBytes, int maxBlocks, Function<ExtentRange, PendingWrite.Payload> content) {
+      long offset,
+      long lengthBytes,
+      int maxBlocks,
+      Function<ExtentRange, PendingWrite.Payload> content) {
     return runInRange(
         offset,
         lengthBytes,

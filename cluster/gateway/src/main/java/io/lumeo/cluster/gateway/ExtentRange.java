@@ -10,7 +10,8 @@ import java.util.List;
 /// @param skippedBytes how much of the range lies before it
 record ExtentRange(int slot, long offset, long lengthBytes, long skippedBytes) {
   /// Splits a range at extent boundaries and into parts of at most `maxBlocks`.
-  static List<ExtentRange> split(ExtentGeometry geometry, long offset, long lengthBytes, int maxBlocks) {
+  static List<ExtentRange> split(
+      ExtentGeometry geometry, long offset, long lengthBytes, int maxBlocks) {
     var pieces = new ArrayList<ExtentRange>(1);
     long maxBytes = (long) maxBlocks * geometry.blockBytes();
     for (long done = 0; done < lengthBytes; ) {
@@ -19,7 +20,8 @@ record ExtentRange(int slot, long offset, long lengthBytes, long skippedBytes) {
       if (length > maxBytes) {
         length = maxBytes - within % geometry.blockBytes();
       }
-      pieces.add(new ExtentRange((int) ((offset + done) / geometry.extentBytes()), within, length, done));
+      pieces.add(
+          new ExtentRange((int) ((offset + done) / geometry.extentBytes()), within, length, done));
       done += length;
     }
     return pieces;

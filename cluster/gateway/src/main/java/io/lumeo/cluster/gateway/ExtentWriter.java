@@ -1,13 +1,13 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -220,7 +220,9 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   }
 
   private boolean canRelocate(ClusterException cause) {
-    return cause.code() == Code.NO_SPACE && relocationCooldownBeats == 0 && slot().generation() != 0;
+    return cause.code() == Code.NO_SPACE
+        && relocationCooldownBeats == 0
+        && slot().generation() != 0;
   }
 
   /// Asks the masters to move the extent to datanodes with free space, then reopens it.
@@ -234,7 +236,8 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
     context
         .loop()
         .onComplete(
-            lease.callMaster(id -> new MasterRequest.RelocateExtent(id, index, slot.generation(), full)),
+            lease.callMaster(
+                id -> new MasterRequest.RelocateExtent(id, index, slot.generation(), full)),
             _ -> reopenAfterRelocation(),
             failure -> {
               switch (failure.code()) {

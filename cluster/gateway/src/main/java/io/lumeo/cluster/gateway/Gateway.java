@@ -1,21 +1,21 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.MasterRequest.GatewayStatus;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -56,7 +56,8 @@ public final class Gateway implements RpcHandler {
 
   private final GatewayContext context;
   private final Settings settings;
-  private final WriteAdmissionController.MemoryUsage memory = new WriteAdmissionController.MemoryUsage();
+  private final WriteAdmissionController.MemoryUsage memory =
+      new WriteAdmissionController.MemoryUsage();
 
   /// The volumes whose leases are held or being released, by uuid.
   private final SortedMap<String, AttachedVolume> volumes = new TreeMap<>();
@@ -134,7 +135,8 @@ public final class Gateway implements RpcHandler {
   public CompletableFuture<Ack> stop() {
     return context.onLoop(() -> {
       stopped = true;
-      return context.all(List.copyOf(volumes.values()).stream().map(AttachedVolume::drainAndRelease).toList());
+      return context.all(
+          List.copyOf(volumes.values()).stream().map(AttachedVolume::drainAndRelease).toList());
     });
   }
 
@@ -145,7 +147,8 @@ public final class Gateway implements RpcHandler {
           Code.INVALID, "%s is a gateway; send this to another node".formatted(settings.node()));
     }
     return switch (known) {
-      case GatewayRequest.DrainExtents(var lease, var pids) -> withLease(lease, volume -> volume.drain(pids));
+      case GatewayRequest.DrainExtents(var lease, var pids) ->
+          withLease(lease, volume -> volume.drain(pids));
       case GatewayRequest.RecallLease(var lease) -> withLease(lease, this::recall);
     };
   }
@@ -244,7 +247,8 @@ public final class Gateway implements RpcHandler {
             memory,
             attachment,
             first ->
-                new MasterRequest.AcquireLease(status(), first.volume(), ++attachments, first.epoch()));
+                new MasterRequest.AcquireLease(
+                    status(), first.volume(), ++attachments, first.epoch()));
     if (attachment.lease().epoch() != 0) {
       register(volume);
     }
@@ -267,7 +271,9 @@ public final class Gateway implements RpcHandler {
     if (earlier != null) {
       earlier.heldLease().onLost();
     }
-    context.loop().onComplete(volume.heldLease().released(), _ -> volumes.remove(uuid, volume), _ -> {});
+    context
+        .loop()
+        .onComplete(volume.heldLease().released(), _ -> volumes.remove(uuid, volume), _ -> {});
     var _ = renew(); // reads wait for it
   }
 

@@ -1,13 +1,13 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.RpcTransport;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -28,7 +28,8 @@ record GatewayContext(
     return masters.callHedged(request, timings.heartbeat(), timings.lease(), timings.lease());
   }
 
-  <R extends Record> CompletableFuture<R> callReplica(ReplicaLocation replica, ClusterRequest<R> request) {
+  <R extends Record> CompletableFuture<R> callReplica(
+      ReplicaLocation replica, ClusterRequest<R> request) {
     return network.call(replica.address(), request, timings.replica().multipliedBy(3));
   }
 
@@ -41,7 +42,8 @@ record GatewayContext(
   <A, B> CompletableFuture<B> then(
       CompletableFuture<A> first, Function<A, CompletableFuture<B>> next) {
     var result = new CompletableFuture<B>();
-    loop.onComplete(first, value -> forward(next.apply(value), result), result::completeExceptionally);
+    loop.onComplete(
+        first, value -> forward(next.apply(value), result), result::completeExceptionally);
     return result;
   }
 

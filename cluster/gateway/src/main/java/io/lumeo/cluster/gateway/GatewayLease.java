@@ -1,11 +1,11 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,7 +24,8 @@ final class GatewayLease {
   private static final System.Logger LOG = System.getLogger(GatewayLease.class.getName());
   private static final int MAX_CLOSE_BATCH = 1000;
 
-  private record PendingClose(MasterRequest.ExtentGeneration extent, CompletableFuture<Ack> closed) {}
+  private record PendingClose(
+      MasterRequest.ExtentGeneration extent, CompletableFuture<Ack> closed) {}
 
   private final GatewayContext context;
   private final VolumeLease first;
@@ -147,7 +148,8 @@ final class GatewayLease {
   }
 
   /// Sends a request to the masters, and handles a reply that the lease has expired.
-  <R extends Record> CompletableFuture<R> callMaster(Function<VolumeLease, MasterRequest<R>> request) {
+  <R extends Record> CompletableFuture<R> callMaster(
+      Function<VolumeLease, MasterRequest<R>> request) {
     var sentLease = id;
     var result = new CompletableFuture<R>();
     context
@@ -167,7 +169,9 @@ final class GatewayLease {
   /// Closes an extent, in one request with others that wait. Fails only if the lease ends.
   CompletableFuture<Ack> close(ExtentSlot slot) {
     var closed = new CompletableFuture<Ack>();
-    closing.add(new PendingClose(new MasterRequest.ExtentGeneration(slot.pid(), slot.generation()), closed));
+    closing.add(
+        new PendingClose(
+            new MasterRequest.ExtentGeneration(slot.pid(), slot.generation()), closed));
     if (closing.size() == 1) {
       context.loop().execute(() -> sendClose(0));
     }
@@ -191,7 +195,7 @@ final class GatewayLease {
         new ClusterException(
             Code.LEASE_LOST,
             ("this gateway has lost the lease of volume %s, and unflushed writes may be"
-                + " lost; reconnect")
+                    + " lost; reconnect")
                 .formatted(name));
     if (end(cause)) {
       LOG.log(Level.WARNING, cause.getMessage());

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,8 @@ final class GatewayWriteSession {
   private long durableAtLastBeat = -1;
 
   /// Begins a session by sending the changes that an earlier one has left unflushed.
-  GatewayWriteSession(GatewayContext context, ExtentSlot slot, List<PendingWrite> replay, Listener listener) {
+  GatewayWriteSession(
+      GatewayContext context, ExtentSlot slot, List<PendingWrite> replay, Listener listener) {
     this.context = context;
     this.slot = slot;
     this.listener = listener;
@@ -192,7 +193,8 @@ final class GatewayWriteSession {
   /// Confirms that all replicas still have this session.
   CompletableFuture<Ack> confirm() {
     var emptyRead = new DatanodeRequest.Read(slot.pid(), slot.generation(), 0, 0, 0);
-    return context.all(links.stream().map(link -> context.callReplica(link.replica, emptyRead)).toList());
+    return context.all(
+        links.stream().map(link -> context.callReplica(link.replica, emptyRead)).toList());
   }
 
   /// For survivors that are all new, and so copies of any of these replicas.
@@ -249,7 +251,11 @@ final class GatewayWriteSession {
   }
 
   private ReplicaChannel.Call call(
-      ReplicaProgress link, ClusterRequest<Ack> request, long bytes, long sequence, boolean flushes) {
+      ReplicaProgress link,
+      ClusterRequest<Ack> request,
+      long bytes,
+      long sequence,
+      boolean flushes) {
     int round = link.round;
     return new ReplicaChannel.Call(
         request,
@@ -341,7 +347,8 @@ final class GatewayWriteSession {
     if (stopped || links.stream().allMatch(link -> link.failure == null && link.refusal == null)) {
       return;
     }
-    Predicate<ReplicaProgress> cannotApply = link -> link.failure != null || link.refusedFrom <= applied + 1;
+    Predicate<ReplicaProgress> cannotApply =
+        link -> link.failure != null || link.refusedFrom <= applied + 1;
     if (applied < sent() && all(link -> link.applied > applied || cannotApply.test(link))) {
       resolveFailedWrite();
     } else if (durable < flushRequested
@@ -401,8 +408,10 @@ final class GatewayWriteSession {
     return found;
   }
 
-  private boolean isLagging(ReplicaProgress link, ToLongFunction<ReplicaProgress> progress, long commonProgress) {
-    return progress.applyAsLong(link) == commonProgress && !all(each -> progress.applyAsLong(each) == commonProgress);
+  private boolean isLagging(
+      ReplicaProgress link, ToLongFunction<ReplicaProgress> progress, long commonProgress) {
+    return progress.applyAsLong(link) == commonProgress
+        && !all(each -> progress.applyAsLong(each) == commonProgress);
   }
 
   private boolean all(Predicate<ReplicaProgress> condition) {

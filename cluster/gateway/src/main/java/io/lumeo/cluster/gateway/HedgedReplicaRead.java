@@ -2,9 +2,9 @@ package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,10 @@ final class HedgedReplicaRead<R extends Record> {
   private int failed;
 
   private HedgedReplicaRead(
-      GatewayContext context, ClusterRequest<R> request, List<ReplicaLocation> replicas, Runnable onFailure) {
+      GatewayContext context,
+      ClusterRequest<R> request,
+      List<ReplicaLocation> replicas,
+      Runnable onFailure) {
     this.context = context;
     this.request = request;
     this.replicas = replicas;
@@ -34,7 +37,10 @@ final class HedgedReplicaRead<R extends Record> {
   ///
   /// @param onFailure called for each replica that fails
   static <R extends Record> CompletableFuture<R> run(
-      GatewayContext context, ClusterRequest<R> request, List<ReplicaLocation> replicas, Runnable onFailure) {
+      GatewayContext context,
+      ClusterRequest<R> request,
+      List<ReplicaLocation> replicas,
+      Runnable onFailure) {
     if (replicas.isEmpty()) {
       return ClusterException.failure(Code.NOT_FOUND, "no datanode holds a current replica");
     }
@@ -50,7 +56,8 @@ final class HedgedReplicaRead<R extends Record> {
     }
     var replica = replicas.get(sent++);
     if (sent < replicas.size()) {
-      hedgeTimer = context.loop().schedule(context.timings().replica().dividedBy(20), this::sendNext);
+      hedgeTimer =
+          context.loop().schedule(context.timings().replica().dividedBy(20), this::sendNext);
     }
     context
         .loop()

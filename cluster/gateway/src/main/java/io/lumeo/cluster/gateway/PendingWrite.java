@@ -1,8 +1,8 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentSlot;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.gateway;
 
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
@@ -15,7 +15,10 @@ import java.util.function.Consumer;
 final class ReplicaChannel {
   /// @param bytes the window capacity that the call uses
   record Call(
-      ClusterRequest<Ack> request, long bytes, Runnable confirmed, Consumer<ClusterException> failed) {}
+      ClusterRequest<Ack> request,
+      long bytes,
+      Runnable confirmed,
+      Consumer<ClusterException> failed) {}
 
   private final GatewayContext context;
   private final ReplicaLocation replica;

@@ -2,8 +2,8 @@ package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +26,9 @@ final class VolumeReader {
 
   /// A replica request, with the reply to use for an extent that was never written.
   private record ReplicaQuery<R extends Record>(
-      ExtentRange piece, BiFunction<ExtentSlot, Long, ClusterRequest<R>> request, Supplier<R> unwrittenReply) {}
+      ExtentRange piece,
+      BiFunction<ExtentSlot, Long, ClusterRequest<R>> request,
+      Supplier<R> unwrittenReply) {}
 
   private final GatewayContext context;
   private final GatewayLease lease;
@@ -35,7 +37,10 @@ final class VolumeReader {
   private final FlowControlWindow window = new FlowControlWindow(WINDOW_BYTES);
 
   VolumeReader(
-      GatewayContext context, GatewayLease lease, VolumeSlotCache table, Map<Integer, ExtentWriter> writers) {
+      GatewayContext context,
+      GatewayLease lease,
+      VolumeSlotCache table,
+      Map<Integer, ExtentWriter> writers) {
     this.context = context;
     this.lease = lease;
     this.table = table;
@@ -65,11 +70,12 @@ final class VolumeReader {
 
   /// The blocks of an extent that hold data.
   CompletableFuture<BitSet> mapped(int index) {
-    return execute(new ReplicaQuery<DatanodeRequest.BlockBitmap>(
-            new ExtentRange(index, 0, context.geometry().extentBytes(), 0),
-            (slot, sequence) ->
-                new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), sequence),
-            () -> new DatanodeRequest.BlockBitmap(List.of())))
+    return execute(
+            new ReplicaQuery<DatanodeRequest.BlockBitmap>(
+                new ExtentRange(index, 0, context.geometry().extentBytes(), 0),
+                (slot, sequence) ->
+                    new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), sequence),
+                () -> new DatanodeRequest.BlockBitmap(List.of())))
         .thenApply(DatanodeRequest.BlockBitmap::toBitSet);
   }
 
@@ -180,7 +186,10 @@ final class VolumeReader {
         .loop()
         .onComplete(
             HedgedReplicaRead.run(
-                context, request, context.datanodes().readOrder(slot), () -> onReplicaFailed(index, result)),
+                context,
+                request,
+                context.datanodes().readOrder(slot),
+                () -> onReplicaFailed(index, result)),
             value -> {
               completeUnderLease(value, result);
               window.release(bytes);
@@ -192,13 +201,16 @@ final class VolumeReader {
                   || context.loop().nanos() - deadline > 0) {
                 result.completeExceptionally(unreadable(slot, failure));
               } else if (!result.isDone()) {
-                context.retryLater(attempts + 1, () -> attempt(query, attempts + 1, deadline, result));
+                context.retryLater(
+                    attempts + 1, () -> attempt(query, attempts + 1, deadline, result));
               }
             });
   }
 
   private <R> void completeUnderLease(R value, CompletableFuture<R> result) {
-    context.loop().onComplete(lease.confirm(), _ -> result.complete(value), result::completeExceptionally);
+    context
+        .loop()
+        .onComplete(lease.confirm(), _ -> result.complete(value), result::completeExceptionally);
   }
 
   /// Handles a failed read. The replica may have moved, or lost its session, which a flush detects.
@@ -228,7 +240,9 @@ final class VolumeReader {
   }
 
   private static MemorySegment join(
-      List<ExtentRange> pieces, List<CompletableFuture<DatanodeRequest.DataReply>> parts, int lengthBytes) {
+      List<ExtentRange> pieces,
+      List<CompletableFuture<DatanodeRequest.DataReply>> parts,
+      int lengthBytes) {
     if (parts.size() == 1) {
       return parts.getFirst().resultNow().bytes();
     }

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.MasterRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,8 @@ final class VolumeSlotCache {
       return GatewayContext.done();
     }
     return context.then(
-        lease.callMaster(id -> new MasterRequest.ListSlots(id, first, Math.min(missing, PAGE_SLOTS))),
+        lease.callMaster(
+            id -> new MasterRequest.ListSlots(id, first, Math.min(missing, PAGE_SLOTS))),
         page -> {
           if (page.slots().isEmpty()) {
             return ClusterException.failure(

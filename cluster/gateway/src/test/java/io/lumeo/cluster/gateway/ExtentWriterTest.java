@@ -2,30 +2,32 @@ package io.lumeo.cluster.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.testing.ScriptedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// The write path of one extent, with its [GatewayWriteSession]. Each test starts with one write sent to
-/// both replicas.
+/// The write path of one extent, with its [GatewayWriteSession]. Each test starts with one write
+/// sent to both replicas.
 class ExtentWriterTest {
   private final GatewayFixture gateway = new GatewayFixture();
   private final ScriptedNetwork network = gateway.network;
   private final PendingWrite write =
       new PendingWrite(
-          new ExtentRange(0, 0, 1, 0), new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false));
+          new ExtentRange(0, 0, 1, 0),
+          new PendingWrite.Bytes(MemorySegment.ofArray(new byte[1]), false));
   private ExtentWriter writer;
 
   @BeforeEach
   void open() {
-    var grant = new MasterRequest.VolumeAttachment(new VolumeLease("v", 1), "v", 4096, false, false);
+    var grant =
+        new MasterRequest.VolumeAttachment(new VolumeLease("v", 1), "v", 4096, false, false);
     var lease =
         new GatewayLease(
             gateway.context,

@@ -2,14 +2,15 @@ package io.lumeo.cluster.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import org.junit.jupiter.api.Test;
 
 class ReplicaChannelTest {
   private final GatewayFixture gateway = new GatewayFixture();
-  private final ReplicaChannel channel = new ReplicaChannel(gateway.context, GatewayFixture.REPLICAS.getFirst());
+  private final ReplicaChannel channel =
+      new ReplicaChannel(gateway.context, GatewayFixture.REPLICAS.getFirst());
 
   @Test
   void requestsBeyondTheWindowWaitInOrder() {

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class SlowDatanodeDetectorTest {
   private static final long SLOW_NANOS = 500_000_000;
 
-  private final SlowDatanodeDetector slowDatanodes = new SlowDatanodeDetector(ClusterTimeouts.STANDARD);
+  private final SlowDatanodeDetector slowDatanodes =
+      new SlowDatanodeDetector(ClusterTimeouts.STANDARD);
 
   @Test
   void onlyPersistentSlownessCounts() {
@@ -24,7 +25,9 @@ class SlowDatanodeDetectorTest {
   private boolean stragglesAfter(int heartbeats, long othersNanos) {
     boolean found = false;
     for (int i = 0; i < heartbeats; i++) {
-      found = slowDatanodes.recordAndCheck("a", new ReplicaLatency(SLOW_NANOS, SLOW_NANOS), othersNanos);
+      found =
+          slowDatanodes.recordAndCheck(
+              "a", new ReplicaLatency(SLOW_NANOS, SLOW_NANOS), othersNanos);
       slowDatanodes.onHeartbeat();
     }
     return found;

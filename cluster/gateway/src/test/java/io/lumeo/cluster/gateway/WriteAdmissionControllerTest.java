@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class WriteAdmissionControllerTest {
   private final GatewayFixture gateway = new GatewayFixture();
-  private final WriteAdmissionController.MemoryUsage memory = new WriteAdmissionController.MemoryUsage();
+  private final WriteAdmissionController.MemoryUsage memory =
+      new WriteAdmissionController.MemoryUsage();
   private final MemorySegment mebibyte = MemorySegment.ofArray(new byte[1 << 20]);
 
   @Test
@@ -42,7 +43,9 @@ class WriteAdmissionControllerTest {
     var volume = new StalledVolume(throttled, new ArrayList<>());
     var admission = new WriteAdmissionController(gateway.context, memory, volume);
     for (int i = 0; i < mebibytes; i++) {
-      admission.add(new PendingWrite(new ExtentRange(0, 0, 1 << 20, 0), new PendingWrite.Bytes(mebibyte, false)));
+      admission.add(
+          new PendingWrite(
+              new ExtentRange(0, 0, 1 << 20, 0), new PendingWrite.Bytes(mebibyte, false)));
     }
     return volume.admitted();
   }

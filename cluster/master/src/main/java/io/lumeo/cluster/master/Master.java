@@ -5,27 +5,27 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.AdminRequestHandler;
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.SafeModeLeaderRole;
-import io.lumeo.cluster.master.leader.MovingAverage;
-import io.lumeo.cluster.master.leader.LeaderRole;
 import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
+import io.lumeo.cluster.master.leader.LeaderRole;
 import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.MovingAverage;
+import io.lumeo.cluster.master.leader.SafeModeLeaderRole;
 import io.lumeo.cluster.master.membership.EnrollmentService;
 import io.lumeo.cluster.master.restore.RestoreLeaderRole;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.HistoryMarkerStore;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.lang.System.Logger;
@@ -40,8 +40,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster master. As the leader, it handles requests through a
-/// [io.lumeo.cluster.master.leader.ActiveLeader]. As a follower, it redirects clients to the leader and
-/// serves only queries that accept stale metadata.
+/// [io.lumeo.cluster.master.leader.ActiveLeader]. As a follower, it redirects clients to the leader
+/// and serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
 public final class Master implements RpcHandler {
@@ -50,8 +50,8 @@ public final class Master implements RpcHandler {
 
   /// The configuration of a master.
   ///
-  /// @param minMasterVersion the lowest protocol version among the masters, which must be able to read
-  ///     every log entry
+  /// @param minMasterVersion the lowest protocol version among the masters, which must be able to
+  ///   read every log entry
   /// @param requiredVersion the first version whose masters can read a command
   public record Settings(
       String clusterUuid,
@@ -66,7 +66,7 @@ public final class Master implements RpcHandler {
   /// @param requests the requests completed since startup
   /// @param apiLatencyMillis the moving average latency of successful requests
   /// @param heartbeatFailureRatio the moving average fraction of missed heartbeats from datanodes
-  ///     that are up; 0 on a follower
+  ///   that are up; 0 on a follower
   public record Metrics(
       long term,
       boolean leader,
@@ -127,7 +127,9 @@ public final class Master implements RpcHandler {
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     long start = loop.nanos();
-    var reply = ClusterFutures.recover(dispatch(it -> it.handle(from, request)), error -> serveStale(request, error));
+    var reply =
+        ClusterFutures.recover(
+            dispatch(it -> it.handle(from, request)), error -> serveStale(request, error));
     loop.onComplete(
         reply,
         _ -> {
@@ -140,9 +142,11 @@ public final class Master implements RpcHandler {
 
   /// Redeems a join token; idempotent for the same node and key. Fails with `NOT_LEADER` on a
   /// follower, and with `DENIED` if the token is unknown, used, expired or for another role.
-  public CompletableFuture<EnrolledPeer> redeemToken(String secretHash, PeerIdentity node, String keyHash) {
+  public CompletableFuture<EnrolledPeer> redeemToken(
+      String secretHash, PeerIdentity node, String keyHash) {
     var command = new MetadataCommand.RedeemToken(secretHash, node, keyHash, loop.now());
-    return dispatch(it -> new EnrollmentService(it.term()).redeem(command)).thenApply(EnrolledPeer.class::cast);
+    return dispatch(it -> new EnrollmentService(it.term()).redeem(command))
+        .thenApply(EnrolledPeer.class::cast);
   }
 
   /// Returns metrics that are at most 100 ms old. May be called from any thread.
@@ -172,7 +176,8 @@ public final class Master implements RpcHandler {
     return reply;
   }
 
-  private CompletableFuture<Record> serveStale(ClusterRequest<?> request, ClusterException failure) {
+  private CompletableFuture<Record> serveStale(
+      ClusterRequest<?> request, ClusterException failure) {
     var state = machine.state();
     if (failure.code() != Code.NOT_LEADER) {
       return failedFuture(failure);
@@ -232,7 +237,8 @@ public final class Master implements RpcHandler {
           log.propose(MasterStateMachine.emptyEntry()),
           leaderEpoch -> {
             if (term == leading && leader == null) {
-              var newTerm = new LeaderTerm(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
+              var newTerm =
+                  new LeaderTerm(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
 
               leader =
                   isRestoring()
@@ -326,6 +332,6 @@ public final class Master implements RpcHandler {
         "master "
             + status.self()
             + " cannot find a leader: a majority of the masters must be running and able"
-                + " to reach each other");
+            + " to reach each other");
   }
 }

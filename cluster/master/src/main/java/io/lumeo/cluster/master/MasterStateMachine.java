@@ -44,9 +44,11 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
       return ++leaderEpoch;
     }
     if (ByteBuffer.wrap(entry).getLong() != leaderEpoch) {
-      return new MetadataCommandResult.Rejected(Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
+      return new MetadataCommandResult.Rejected(
+          Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
     }
-    return state.apply(MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+    return state.apply(
+        MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.RestoreReconciler;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -29,9 +29,9 @@ public final class MetadataBackup {
   ///
   /// @param image the bytes returned by [AdminRequest.Backup]
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
-  ///     if the cluster has a new CA, to which old revocations do not apply
+  ///   if the cluster has a new CA, to which old revocations do not apply
   /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
-  ///     format or geometry
+  ///   format or geometry
   public MetadataBackup(ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
       throws IOException {
     this.revoked = revoked;
@@ -58,7 +58,8 @@ public final class MetadataBackup {
   /// Reconciles the backup with the datanodes' reports; see [RestoreReconciler#reconcile].
   ///
   /// @throws IOException if the snapshot cannot be loaded
-  public byte[] reconcile(ReplicaReportSet reportSet, int randomOffset, Instant at) throws IOException {
+  public byte[] reconcile(ReplicaReportSet reportSet, int randomOffset, Instant at)
+      throws IOException {
     reportSet.setRevoked(revoked);
     return RestoreReconciler.reconcile(geometry, image, reportSet, randomOffset, at);
   }

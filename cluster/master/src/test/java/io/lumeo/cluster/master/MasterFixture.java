@@ -6,22 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.testing.SimulatedReplicatedLog;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
+import io.lumeo.testing.SimulatedReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -58,7 +58,10 @@ public final class MasterFixture {
     long tenure = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));
     var settings =
         new Master.Settings(
-            "cluster", ClusterTimeouts.STANDARD, () -> ProtocolVersion.CURRENT, MetadataCommandCodec::requiredVersion);
+            "cluster",
+            ClusterTimeouts.STANDARD,
+            () -> ProtocolVersion.CURRENT,
+            MetadataCommandCodec::requiredVersion);
     term =
         new LeaderTerm(
             loop,

@@ -4,33 +4,33 @@ import io.lumeo.cluster.metadata.codec.MetadataSnapshotCodec;
 import io.lumeo.cluster.metadata.placement.RebalancePlanner;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
-import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
 import io.lumeo.cluster.metadata.restore.LostExtentHandler;
-import io.lumeo.cluster.metadata.rules.MetadataCommandDispatcher;
+import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
 import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
+import io.lumeo.cluster.metadata.rules.MetadataCommandDispatcher;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
 import io.lumeo.cluster.metadata.space.SpaceImpactEstimator;
 import io.lumeo.cluster.metadata.space.SpaceScanner;
 import io.lumeo.cluster.metadata.stripes.StripeRow;
-import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentIdSet;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
 import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
-import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -75,7 +75,7 @@ public final class ClusterState {
   /// Replaces the state with a snapshot. On failure the state is unchanged.
   ///
   /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
-  ///     `INVALID` if it has a different format or geometry
+  ///   `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
     tables = MetadataSnapshotCodec.read(tables.geometry, in);
   }
@@ -205,8 +205,8 @@ public final class ClusterState {
   }
 
   /// Whether a datanode must keep its replica. If not, the replica may be deleted with
-  /// [#lastCommandIndex]. A pid that was never allocated is kept, because the datanode may be ahead of
-  /// restored masters.
+  /// [#lastCommandIndex]. A pid that was never allocated is kept, because the datanode may be ahead
+  /// of restored masters.
   public boolean shouldKeepReplica(long pid, String node) {
     var extent = tables.extents.get(pid);
     var row = tables.nodes.get(node);
@@ -217,7 +217,9 @@ public final class ClusterState {
 
   /// The nearest ancestor that still exists, with which an extent may share blocks.
   public Optional<ExtentMetadata> parent(long pid) {
-    return Optional.ofNullable(tables.extents.get(pid)).map(row -> row.parent).map(mapper()::extent);
+    return Optional.ofNullable(tables.extents.get(pid))
+        .map(row -> row.parent)
+        .map(mapper()::extent);
   }
 
   /// Returns the extents that have this extent as their [#parent].
@@ -325,7 +327,8 @@ public final class ClusterState {
   /// Returns a move that spreads an extent's replicas over more zones or hosts, if one is possible
   /// now.
   public Optional<ReplicaMove> findSpreadMove(long pid) {
-    return Optional.ofNullable(tables.extents.get(pid)).flatMap(new RebalancePlanner(tables)::findSpreadMove);
+    return Optional.ofNullable(tables.extents.get(pid))
+        .flatMap(new RebalancePlanner(tables)::findSpreadMove);
   }
 
   public boolean isRebalancing() {
@@ -410,7 +413,8 @@ public final class ClusterState {
   /// Estimates the effect of a change on space usage, assuming that its volumes are drained.
   ///
   /// @throws ClusterException if the change would be rejected
-  public VolumeSpaceBreakdown.SpaceEffect preview(ClusterVolumeChange change) throws ClusterException {
+  public VolumeSpaceBreakdown.SpaceEffect preview(ClusterVolumeChange change)
+      throws ClusterException {
     return new SpaceImpactEstimator(tables).preview(change);
   }
 

@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 /// @param status from its last report; the address is cleared when another datanode reports from it
 /// @param throttled whether its performance tier throttles writers
 /// @param awaitsReport whether some thin extents count at full size until its next report, even an
-///     unchanged one
+///   unchanged one
 public record DatanodeMetadata(
     DatanodeStatus status, boolean up, NodeMode mode, boolean throttled, boolean awaitsReport) {
   public String id() {

@@ -9,9 +9,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 
-/// Removes the [disk counters][DatanodePropertyKeys#counters] from a backup. A [RestoreReconciler] accepts
-/// the datanodes as they are, so restored masters must not reject them because of a higher saved
-/// count.
+/// Removes the [disk counters][DatanodePropertyKeys#counters] from a backup. A [RestoreReconciler]
+/// accepts the datanodes as they are, so restored masters must not reject them because of a higher
+/// saved count.
 public final class DiskCounterRemover {
   private DiskCounterRemover() {}
 

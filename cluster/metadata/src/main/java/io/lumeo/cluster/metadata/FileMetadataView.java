@@ -2,24 +2,24 @@ package io.lumeo.cluster.metadata;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.metadata.files.FileQueryExecutor;
-import io.lumeo.cluster.metadata.files.FilePaths;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
-import io.lumeo.cluster.metadata.files.FileVersionRetention;
+import io.lumeo.cluster.metadata.files.FilePaths;
+import io.lumeo.cluster.metadata.files.FileQueryExecutor;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.files.FileSpanRow;
+import io.lumeo.cluster.metadata.files.FileVersionRetention;
 import io.lumeo.cluster.metadata.files.UploadRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
 import java.util.Collections;
@@ -198,7 +198,9 @@ public final class FileMetadataView {
   /// Handles a [FileRequest.ListSpans].
   public FileRequest.SpanPage spans(long segment, int fromOffset) {
     var row = files.segments.get(segment);
-    return row == null ? spanPage(0, List.of(), 0) : spanPage(0, row.spans, row.indexAt(fromOffset));
+    return row == null
+        ? spanPage(0, List.of(), 0)
+        : spanPage(0, row.spans, row.indexAt(fromOffset));
   }
 
   /// Returns the unsealed segments. Their number is roughly the peak number of concurrent writers.
@@ -219,7 +221,9 @@ public final class FileMetadataView {
   /// Returns the number of held segments. They may contain files uploaded after the backup from
   /// which the masters were restored, so they are left untouched.
   public long heldSegmentCount() {
-    return tables.backups.changedVolumes.stream().filter(it -> FileSegment.isHidden(it.name())).count();
+    return tables.backups.changedVolumes.stream()
+        .filter(it -> FileSegment.isHidden(it.name()))
+        .count();
   }
 
   // Garbage collection
@@ -244,7 +248,8 @@ public final class FileMetadataView {
   /// Returns the next page to expire; empty if no path with old versions follows `after`.
   public Optional<ExpiryPage> expiry(String after, Instant now) {
     var paths = FileVersionRetention.page(files, after);
-    boolean due = paths.stream().anyMatch(path -> !FileVersionRetention.expired(files, path, now).isEmpty());
+    boolean due =
+        paths.stream().anyMatch(path -> !FileVersionRetention.expired(files, path, now).isEmpty());
     return paths.isEmpty() ? Optional.empty() : Optional.of(new ExpiryPage(due, paths.getLast()));
   }
 

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
@@ -22,7 +22,8 @@ public sealed interface MetadataCommand {
   /// while the volume is leased.
   ///
   /// @param id an idempotency key; a retry of a recent change succeeds without effect
-  record ChangeVolumes(String id, ClusterVolumeChange change, Instant at) implements MetadataCommand {}
+  record ChangeVolumes(String id, ClusterVolumeChange change, Instant at)
+      implements MetadataCommand {}
 
   /// Runs the space scan: converts extents between thin and thick, computes shared and unique
   /// sizes, and removes unreferenced extents. It also moves never-opened extents off datanodes that
@@ -36,7 +37,7 @@ public sealed interface MetadataCommand {
   /// Changes files. The result contains one id instead of pids; see [FileChange].
   ///
   /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
-  ///     result
+  ///   result
   record ChangeFiles(long id, FileChange change, Instant at) implements MetadataCommand {}
 
   // Nodes
@@ -78,10 +79,12 @@ public sealed interface MetadataCommand {
 
   record SetRepair(boolean rebalancing, long bytesPerSecond) implements MetadataCommand {}
 
-  record AddToken(String secretHash, PeerIdentity.Role role, Instant expires) implements MetadataCommand {}
+  record AddToken(String secretHash, PeerIdentity.Role role, Instant expires)
+      implements MetadataCommand {}
 
   /// Redeems a join token. Idempotent for the same node and key.
-  record RedeemToken(String secretHash, PeerIdentity node, String keyHash, Instant at) implements MetadataCommand {}
+  record RedeemToken(String secretHash, PeerIdentity node, String keyHash, Instant at)
+      implements MetadataCommand {}
 
   /// Increments a peer's revocation count and invalidates the tokens that it redeemed. If the peer
   /// could create tokens, all unused tokens are invalidated too.
@@ -123,7 +126,7 @@ public sealed interface MetadataCommand {
   /// replaces its parent in the slot.
   ///
   /// @param current a non-empty subset of the current replicas, or of the located ones if the
-  ///     extent was never opened
+  ///   extent was never opened
   record CommitOpen(
       String volume, long epoch, int slot, long pid, long generation, List<String> current)
       implements MetadataCommand {}
@@ -141,15 +144,16 @@ public sealed interface MetadataCommand {
   record BeginRecovery(List<Long> pids) implements MetadataCommand {}
 
   /// Closes the recovering extents that have this pending generation.
-  record CommitRecovery(long generation, List<RecoveredExtent> extents) implements MetadataCommand {}
+  record CommitRecovery(long generation, List<RecoveredExtent> extents)
+      implements MetadataCommand {}
 
   /// The result of recovering an extent.
   ///
   /// @param current a non-empty subset of the current replicas
   record RecoveredExtent(long pid, List<String> current) {}
 
-  /// Marks a recovering extent at this version as [ExtentMetadata.Phase#LOST]. All its current replicas
-  /// were reported missing, so no session of its last writer remains.
+  /// Marks a recovering extent at this version as [ExtentMetadata.Phase#LOST]. All its current
+  /// replicas were reported missing, so no session of its last writer remains.
   record MarkLost(long pid, long version) implements MetadataCommand {}
 
   /// Records an operator's assertion that no gateway can reach the replicas of these extents.
@@ -173,15 +177,17 @@ public sealed interface MetadataCommand {
   /// be removed if it is the last one, or if the extent is not closed or has a pending generation.
   ///
   /// @param keepAssignment whether to only evict the replica from the current set, so that it is
-  ///     resynced
-  record DropReplica(long pid, long version, String node, boolean keepAssignment) implements MetadataCommand {}
+  ///   resynced
+  record DropReplica(long pid, long version, String node, boolean keepAssignment)
+      implements MetadataCommand {}
 
   // Erasure coding
 
   /// Places the fragments that will replace a single-extent snapshot, each on a different machine.
   ///
   /// @param blocks the number of leading blocks to encode
-  record BeginErasureCoding(String volume, int blocks, int data, int parity) implements MetadataCommand {}
+  record BeginErasureCoding(String volume, int blocks, int data, int parity)
+      implements MetadataCommand {}
 
   /// Transfers the snapshot's uuid to the fragments and frees its replicas. Rejected unless all
   /// fragments are up and still at `version`.
@@ -195,8 +201,8 @@ public sealed interface MetadataCommand {
   /// A backup or restore command.
   sealed interface BackupCommand extends MetadataCommand {}
 
-  /// Marks all written extents copy-on-write and retains their replicas until the [ThawExtents]. Rejected
-  /// with `BUSY` while any extent is not closed.
+  /// Marks all written extents copy-on-write and retains their replicas until the [ThawExtents].
+  /// Rejected with `BUSY` while any extent is not closed.
   record FreezeExtents(String backup) implements BackupCommand {}
 
   record ThawExtents(String backup) implements BackupCommand {}
@@ -209,7 +215,8 @@ public sealed interface MetadataCommand {
   record AdmitDatanode(String node) implements BackupCommand {}
 
   /// Executes an [io.lumeo.cluster.protocol.AdminRequest.Adopt]. Idempotent.
-  record AdoptOrphans(String orphanId, String uuid, String name, @Nullable String baseSnapshot, Instant at)
+  record AdoptOrphans(
+      String orphanId, String uuid, String name, @Nullable String baseSnapshot, Instant at)
       implements BackupCommand {}
 
   record DiscardOrphans(String orphanId) implements BackupCommand {}

@@ -49,7 +49,8 @@ public final class MetadataCommandCodec {
     switch (command) {
       case MetadataCommand.ChangeVolumes c ->
           ProtocolCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
-      case MetadataCommand.ChangeFiles c -> out.number(40).number(c.id()).json(c.change()).instant(c.at());
+      case MetadataCommand.ChangeFiles c ->
+          out.number(40).number(c.id()).json(c.change()).instant(c.at());
       case MetadataCommand.ScanSpace _ -> out.number(2);
       case MetadataCommand.BackupCommand c -> BackupCodec.write(out, c);
       case MetadataCommand.SetProfile c -> out.number(3).constant(c.profile());
@@ -60,7 +61,8 @@ public final class MetadataCommandCodec {
       case MetadataCommand.SetLiveness c -> out.number(5).text(c.node()).flag(c.up());
       case MetadataCommand.SetMode c -> out.number(6).text(c.node()).constant(c.mode());
       case MetadataCommand.RemoveNode c -> out.number(7).text(c.node());
-      case MetadataCommand.SetRepair c -> out.number(8).flag(c.rebalancing()).number(c.bytesPerSecond());
+      case MetadataCommand.SetRepair c ->
+          out.number(8).flag(c.rebalancing()).number(c.bytesPerSecond());
       case MetadataCommand.AddToken c ->
           out.number(9).text(c.secretHash()).constant(c.role()).instant(c.expires());
       case MetadataCommand.RedeemToken c ->
@@ -70,7 +72,8 @@ public final class MetadataCommandCodec {
               .text(c.node().id())
               .text(c.keyHash())
               .instant(c.at());
-      case MetadataCommand.RevokePeer c -> out.number(30).constant(c.peer().role()).text(c.peer().id());
+      case MetadataCommand.RevokePeer c ->
+          out.number(30).constant(c.peer().role()).text(c.peer().id());
       case MetadataCommand.GrantLease c ->
           out.number(11)
               .text(c.volume())
@@ -105,14 +108,20 @@ public final class MetadataCommandCodec {
       case MetadataCommand.MarkReplicaCurrent c ->
           out.number(19).number(c.pid()).number(c.version()).text(c.node());
       case MetadataCommand.DropReplica c ->
-          out.number(20).number(c.pid()).number(c.version()).text(c.node()).flag(c.keepAssignment());
+          out.number(20)
+              .number(c.pid())
+              .number(c.version())
+              .text(c.node())
+              .flag(c.keepAssignment());
       case MetadataCommand.BeginErasureCoding c ->
           out.number(66).text(c.volume()).number(c.blocks()).number(c.data()).number(c.parity());
-      case MetadataCommand.FinishErasureCoding c -> out.number(67).text(c.volume()).number(c.version());
+      case MetadataCommand.FinishErasureCoding c ->
+          out.number(67).text(c.volume()).number(c.version());
       case MetadataCommand.AbortErasureCoding c -> out.number(68).text(c.volume());
       case MetadataCommand.Batch c -> out.number(21).list(c.commands(), each -> write(out, each));
       case MetadataCommand.MarkLost c -> out.number(23).number(c.pid()).number(c.version());
-      case MetadataCommand.Salvage c -> out.number(24).text(c.volume()).numbers(c.pids()).flag(c.discard());
+      case MetadataCommand.Salvage c ->
+          out.number(24).text(c.volume()).numbers(c.pids()).flag(c.discard());
       case MetadataCommand.AbortOpen c -> out.number(22).number(c.pid()).number(c.version());
     }
   }
@@ -120,23 +129,30 @@ public final class MetadataCommandCodec {
   private static MetadataCommand read(BinaryDecoder in) {
     int kind = in.integer();
     return switch (kind) {
-      case 1 -> new MetadataCommand.ChangeVolumes(in.text(), ProtocolCodec.readChange(in), in.instant());
+      case 1 ->
+          new MetadataCommand.ChangeVolumes(in.text(), ProtocolCodec.readChange(in), in.instant());
       case 2 -> new MetadataCommand.ScanSpace();
       case 70, 71, 72, 73, 74, 75 -> BackupCodec.read(kind, in);
       case 3 -> new MetadataCommand.SetProfile(in.constant(SpaceAccountingProfile.values()));
-      case 4 -> new MetadataCommand.ReportDatanode(ProtocolCodec.readStatus(in), in.number(), in.list(() -> readUsage(in)));
+      case 4 ->
+          new MetadataCommand.ReportDatanode(
+              ProtocolCodec.readStatus(in), in.number(), in.list(() -> readUsage(in)));
       case 5 -> new MetadataCommand.SetLiveness(in.text(), in.flag());
       case 6 -> new MetadataCommand.SetMode(in.text(), in.constant(NodeMode.values()));
       case 7 -> new MetadataCommand.RemoveNode(in.text());
       case 8 -> new MetadataCommand.SetRepair(in.flag(), in.number());
-      case 9 -> new MetadataCommand.AddToken(in.text(), in.constant(PeerIdentity.Role.values()), in.instant());
+      case 9 ->
+          new MetadataCommand.AddToken(
+              in.text(), in.constant(PeerIdentity.Role.values()), in.instant());
       case 10 ->
           new MetadataCommand.RedeemToken(
               in.text(),
               new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()),
               in.text(),
               in.instant());
-      case 30 -> new MetadataCommand.RevokePeer(new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()));
+      case 30 ->
+          new MetadataCommand.RevokePeer(
+              new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()));
       case 11 ->
           new MetadataCommand.GrantLease(
               in.text(), in.text(), in.text(), in.number(), in.number(), in.number());
@@ -145,20 +161,25 @@ public final class MetadataCommandCodec {
       case 14 ->
           new MetadataCommand.CommitOpen(
               in.text(), in.number(), in.integer(), in.number(), in.number(), in.texts());
-      case 15 -> new MetadataCommand.CloseExtents(in.text(), in.number(), in.numbers(), in.numbers());
+      case 15 ->
+          new MetadataCommand.CloseExtents(in.text(), in.number(), in.numbers(), in.numbers());
       case 16 -> new MetadataCommand.BeginRecovery(in.numbers());
       case 17 ->
           new MetadataCommand.CommitRecovery(
-              in.number(), in.list(() -> new MetadataCommand.RecoveredExtent(in.number(), in.texts())));
+              in.number(),
+              in.list(() -> new MetadataCommand.RecoveredExtent(in.number(), in.texts())));
       case 18 -> new MetadataCommand.AddReplica(in.number(), in.text());
       case 19 -> new MetadataCommand.MarkReplicaCurrent(in.number(), in.number(), in.text());
       case 20 -> new MetadataCommand.DropReplica(in.number(), in.number(), in.text(), in.flag());
-      case 66 -> new MetadataCommand.BeginErasureCoding(in.text(), in.integer(), in.integer(), in.integer());
+      case 66 ->
+          new MetadataCommand.BeginErasureCoding(
+              in.text(), in.integer(), in.integer(), in.integer());
       case 67 -> new MetadataCommand.FinishErasureCoding(in.text(), in.number());
       case 68 -> new MetadataCommand.AbortErasureCoding(in.text());
       case 21 -> new MetadataCommand.Batch(in.list(() -> read(in)));
       case 22 -> new MetadataCommand.AbortOpen(in.number(), in.number());
-      case 40 -> new MetadataCommand.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());
+      case 40 ->
+          new MetadataCommand.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());
       case 23 -> new MetadataCommand.MarkLost(in.number(), in.number());
       case 24 -> new MetadataCommand.Salvage(in.text(), in.numbers(), in.flag());
       default -> throw new IllegalArgumentException("unknown command type " + kind);

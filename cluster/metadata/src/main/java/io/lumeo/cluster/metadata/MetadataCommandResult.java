@@ -7,8 +7,8 @@ import java.util.List;
 public sealed interface MetadataCommandResult {
   /// The command was applied.
   ///
-  /// @param commandIndex the command index, which is also the epoch of a new lease or the generation of
-  ///     a `Begin` command
+  /// @param commandIndex the command index, which is also the epoch of a new lease or the
+  ///   generation of a `Begin` command
   /// @param pids the affected extents, if any
   record Applied(long commandIndex, List<Long> pids) implements MetadataCommandResult {
     /// Returns the pid of a single-extent command.

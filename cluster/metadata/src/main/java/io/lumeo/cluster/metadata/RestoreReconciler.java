@@ -13,11 +13,11 @@ import io.lumeo.cluster.metadata.rules.LeaseCommandHandler;
 import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
@@ -37,9 +37,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Builds the masters' state after a restore by reconciling a backup with a [ReplicaReportSet]. Where they
-/// differ, the datanodes win, and no latest-generation replica becomes garbage unless the backup
-/// says so. See `docs/design/cluster.md` for the rationale.
+/// Builds the masters' state after a restore by reconciling a backup with a [ReplicaReportSet].
+/// Where they differ, the datanodes win, and no latest-generation replica becomes garbage unless
+/// the backup says so. See `docs/design/cluster.md` for the rationale.
 public final class RestoreReconciler {
   /// A safety margin above the reported values, which omit leases and datanodes that did not
   /// report.
@@ -68,11 +68,16 @@ public final class RestoreReconciler {
   /// Returns a snapshot of the reconciled state. Takes seconds for a million extents.
   ///
   /// @param backup the output of [ClusterState#save]
-  /// @param randomOffset a random value that prevents two restores of one backup from granting the same
-  ///     leases
+  /// @param randomOffset a random value that prevents two restores of one backup from granting the
+  ///   same leases
   /// @throws ClusterException under the same conditions as [ClusterState#load]
   public static byte[] reconcile(
-      ExtentGeometry geometry, byte[] backup, ReplicaReportSet reportSet, int randomOffset, Instant at) throws IOException {
+      ExtentGeometry geometry,
+      byte[] backup,
+      ReplicaReportSet reportSet,
+      int randomOffset,
+      Instant at)
+      throws IOException {
     var tables = MetadataSnapshotCodec.read(geometry, new ByteArrayInputStream(backup));
     new RestoreReconciler(tables, reportSet).run(Integer.toUnsignedLong(randomOffset), at);
     var image = new ByteArrayOutputStream();
@@ -81,7 +86,10 @@ public final class RestoreReconciler {
   }
 
   private void run(long randomOffset, Instant at) throws ClusterException {
-    tables.commandIndex = Math.max(tables.commandIndex, reportSet.maxCommandIndex()) + COMMAND_INDEX_GAP + randomOffset;
+    tables.commandIndex =
+        Math.max(tables.commandIndex, reportSet.maxCommandIndex())
+            + COMMAND_INDEX_GAP
+            + randomOffset;
     tables.lastPid = Math.max(tables.lastPid, reportSet.maxPid()) + PID_GAP;
     tables.volumeChangeCount = tables.commandIndex;
     tables.files.segments.values().stream().filter(tables.backups::isHeld).forEach(held::add);
@@ -106,7 +114,8 @@ public final class RestoreReconciler {
 
   private void endLeasesAndTokens() throws ClusterException {
     for (var holder : List.copyOf(tables.leases.values())) {
-      new LeaseCommandHandler(tables).end(new MetadataCommand.EndLease(holder.lease().volume(), holder.lease().epoch()));
+      new LeaseCommandHandler(tables)
+          .end(new MetadataCommand.EndLease(holder.lease().volume(), holder.lease().epoch()));
     }
     tables.volumes.values().forEach(row -> row.resumableEpoch = 0);
     tables.tokens.clear();
@@ -128,7 +137,8 @@ public final class RestoreReconciler {
       tables.backups.admitted.add(status.node());
     }
     for (var id : tables.nodes.keySet()) {
-      membership.setLiveness(new MetadataCommand.SetLiveness(id, tables.backups.admitted.contains(id)));
+      membership.setLiveness(
+          new MetadataCommand.SetLiveness(id, tables.backups.admitted.contains(id)));
     }
   }
 
@@ -137,7 +147,8 @@ public final class RestoreReconciler {
     tables.accounting.stripes.refresh();
     for (var stripe : List.copyOf(tables.accounting.stripes.unfinished())) {
       var fragments = stripe.fragments();
-      new StripeCommandHandler(tables).abort(new MetadataCommand.AbortErasureCoding(requireNonNull(stripe.original())));
+      new StripeCommandHandler(tables)
+          .abort(new MetadataCommand.AbortErasureCoding(requireNonNull(stripe.original())));
       fragments.forEach(tables::removeExtent);
       tables.staleLineages.remove(stripe.lineage); // its id may be reused
     }
@@ -183,7 +194,8 @@ public final class RestoreReconciler {
             extent.phase = ExtentMetadata.Phase.RECOVERING;
             extent.writer = writer;
           }
-          if (replicas.stream().anyMatch(it -> it.report().provisionIndex() > extent.provisionIndex)) {
+          if (replicas.stream()
+              .anyMatch(it -> it.report().provisionIndex() > extent.provisionIndex)) {
             extent.provisionIndex = tables.nextCommandIndex();
             extent.setFlagsOnAll(PackedReplica.PROVISION_PENDING, true);
           }
@@ -261,8 +273,8 @@ public final class RestoreReconciler {
   private void keepAsOrphan(long pid) {
     reportSet
         .latestGeneration(pid)
-        .ifPresent(
-            newest -> tables.backups.orphans.put(pid, OrphanExtent.of(pid, newest, tables.geometry)));
+        .ifPresent(newest ->
+            tables.backups.orphans.put(pid, OrphanExtent.of(pid, newest, tables.geometry)));
   }
 
   /// Gives each missing extent a generation that no replica has, because a replica that reappears

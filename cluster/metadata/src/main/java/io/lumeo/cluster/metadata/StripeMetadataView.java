@@ -1,12 +1,12 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
-import io.lumeo.cluster.metadata.stripes.StripeUsageCalculator;
-import io.lumeo.cluster.metadata.stripes.StripeRow;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
+import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.stripes.StripeUsageCalculator;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -34,7 +34,8 @@ public final class StripeMetadataView {
   ///
   /// @param commands keyed by segment id
   /// @param next the segment after which the next page begins; 0 after the last
-  public record DueSegmentPage(SortedMap<Long, MetadataCommand.BeginErasureCoding> commands, long next) {}
+  public record DueSegmentPage(
+      SortedMap<Long, MetadataCommand.BeginErasureCoding> commands, long next) {}
 
   private final MetadataTables tables;
 
@@ -50,7 +51,10 @@ public final class StripeMetadataView {
   public List<UnfinishedStripe> unfinished() {
     return tables.accounting.stripes.unfinished().stream()
         .map(row ->
-            new UnfinishedStripe(Objects.requireNonNull(row.original()), view(row), StripeCommandHandler.version(row)))
+            new UnfinishedStripe(
+                Objects.requireNonNull(row.original()),
+                view(row),
+                StripeCommandHandler.version(row)))
         .toList();
   }
 
@@ -67,7 +71,8 @@ public final class StripeMetadataView {
         int blocks = Math.ceilDiv(segment.endBytes, tables.geometry.blockBytes());
         commands.put(
             last,
-            new MetadataCommand.BeginErasureCoding(segment.volume(), blocks, erasureCoding.data(), erasureCoding.parity()));
+            new MetadataCommand.BeginErasureCoding(
+                segment.volume(), blocks, erasureCoding.data(), erasureCoding.parity()));
       }
     }
     return new DueSegmentPage(commands, page.hasNext() ? last : 0);
@@ -91,7 +96,8 @@ public final class StripeMetadataView {
 
   /// Skips sparse segments, which are about to be compacted, and held ones, which would lose the
   /// data beyond their end.
-  private boolean isDue(FileSegmentRow segment, RedundancyPolicy.ErasureCoding erasureCoding, Instant now) {
+  private boolean isDue(
+      FileSegmentRow segment, RedundancyPolicy.ErasureCoding erasureCoding, Instant now) {
     return segment.sealedAt != null
         && !segment.isSparse(tables.geometry)
         && !tables.backups.isHeld(segment)

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// The attributes of a volume or snapshot, without its extent table.
 ///
 /// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
-///     or rolled back to; it may have been deleted since
+///   or rolled back to; it may have been deleted since
 public record VolumeMetadata(
     String uuid,
     String name,

@@ -29,8 +29,7 @@ class ClusterStateFuzzTest {
   /// A second state receives the encoded commands and is reloaded periodically; only the first runs
   /// previews.
   @SeededTest(seeds = 20, nightly = 1000)
-  void invariantsHoldAndReloadedStateBehavesIdentically(Random random)
-      throws IOException {
+  void invariantsHoldAndReloadedStateBehavesIdentically(Random random) throws IOException {
     var commands = new RandomCommandGenerator(random, state);
     var twin = new ClusterState(TINY);
     for (int step = 0; step < 600; step++) {
@@ -42,7 +41,8 @@ class ClusterStateFuzzTest {
       }
       var outcome = state.apply(command);
 
-      assertEquals(outcome, twin.apply(MetadataCommandCodec.decode(MetadataCommandCodec.encode(command))));
+      assertEquals(
+          outcome, twin.apply(MetadataCommandCodec.decode(MetadataCommandCodec.encode(command))));
       assertArrayEquals(
           outcome instanceof MetadataCommandResult.Rejected ? before : image(twin),
           image(state),
@@ -102,7 +102,8 @@ class ClusterStateFuzzTest {
     }
     state
         .nextMove()
-        .ifPresent(move -> assertTrue(state.shouldKeepReplica(move.pids().getFirst(), move.from())));
+        .ifPresent(
+            move -> assertTrue(state.shouldKeepReplica(move.pids().getFirst(), move.from())));
   }
 
   private List<String> up(ExtentMetadata extent) {

@@ -21,10 +21,10 @@ import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.ByteArrayInputStream;
@@ -50,9 +50,13 @@ class ClusterStateTest {
   void volumesAndSnapshotsCannotOutgrowTheMemoryOfTheMasters() {
     var tables = new MetadataTables(TINY, new MetadataTables.MetadataLimits(5, 9));
     var decisions = new MetadataCommandDispatcher(tables);
-    Function<ClusterVolumeChange, MetadataCommandResult> make = change -> decisions.apply(cluster.command(change));
-    assertInstanceOf(MetadataCommandResult.Applied.class, make.apply(create("a", 4 * EXTENT, options(1, false))));
-    assertInstanceOf(MetadataCommandResult.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
+    Function<ClusterVolumeChange, MetadataCommandResult> make =
+        change -> decisions.apply(cluster.command(change));
+    assertInstanceOf(
+        MetadataCommandResult.Applied.class,
+        make.apply(create("a", 4 * EXTENT, options(1, false))));
+    assertInstanceOf(
+        MetadataCommandResult.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
 
     for (var change :
         List.of(
@@ -61,10 +65,12 @@ class ClusterStateTest {
             ModelCluster.snapshot("a", "second"),
             ModelCluster.cloneOf("a", "clone", null))) {
       assertEquals(
-          Code.REFUSED, assertInstanceOf(MetadataCommandResult.Rejected.class, make.apply(change)).code());
+          Code.REFUSED,
+          assertInstanceOf(MetadataCommandResult.Rejected.class, make.apply(change)).code());
     }
 
-    assertInstanceOf(MetadataCommandResult.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
+    assertInstanceOf(
+        MetadataCommandResult.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
     assertEquals(List.of(), new MetadataInvariantChecker(tables).violations());
   }
 
@@ -82,16 +88,19 @@ class ClusterStateTest {
         Code.LEASE_LOST,
         new MetadataCommand.CommitOpen("#v", epoch, 0, 1, begun.commandIndex(), extent.current()));
 
-    long overtaken = cluster.apply(new MetadataCommand.BeginRecovery(List.of(1L, 2L))).commandIndex();
+    long overtaken =
+        cluster.apply(new MetadataCommand.BeginRecovery(List.of(1L, 2L))).commandIndex();
     var recovery = cluster.apply(new MetadataCommand.BeginRecovery(List.of(1L, 2L)));
     assertEquals(List.of(1L), recovery.pids());
     var outcome = List.of(new MetadataCommand.RecoveredExtent(1, List.of("d2")));
-    assertEquals(List.of(), cluster.apply(new MetadataCommand.CommitRecovery(overtaken, outcome)).pids());
+    assertEquals(
+        List.of(), cluster.apply(new MetadataCommand.CommitRecovery(overtaken, outcome)).pids());
     cluster.apply(new MetadataCommand.CommitRecovery(recovery.commandIndex(), outcome));
 
     assertEquals(List.of("d2"), cluster.extent(1).current());
     long next = cluster.apply(successor).commandIndex();
-    assertEquals(List.of(new LeaseHolder(new VolumeLease("#v", next), "g2", "g2:1", 1, 1)), state.leases());
+    assertEquals(
+        List.of(new LeaseHolder(new VolumeLease("#v", next), "g2", "g2:1", 1, 1)), state.leases());
   }
 
   @Test
@@ -104,9 +113,11 @@ class ClusterStateTest {
     long epoch = cluster.attach("v");
     long generation = cluster.apply(new MetadataCommand.BeginOpen("#v", epoch, 0)).commandIndex();
     cluster.assertRejected(
-        Code.STALE, new MetadataCommand.CommitOpen("#v", epoch, 0, 1, generation, List.of("d1", "d2")));
+        Code.STALE,
+        new MetadataCommand.CommitOpen("#v", epoch, 0, 1, generation, List.of("d1", "d2")));
     cluster.assertRejected(Code.STALE, synced);
-    cluster.assertRejected(Code.BUSY, new MetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
+    cluster.assertRejected(
+        Code.BUSY, new MetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
 
     cluster.apply(new MetadataCommand.EndLease("#v", epoch));
     cluster.copy(1, "d1");
@@ -151,7 +162,10 @@ class ClusterStateTest {
     cluster.assertRejected(
         Code.ALREADY_EXISTS,
         new ClusterVolumeChange.Batch(
-            List.of(cloneOf("v", "c", true), new ClusterVolumeChange.Delete("#v"), snapshot("c", "c"))));
+            List.of(
+                cloneOf("v", "c", true),
+                new ClusterVolumeChange.Delete("#v"),
+                snapshot("c", "c"))));
 
     var command = cluster.command(snapshot("v", "s"));
     var first = cluster.apply(command);
@@ -189,7 +203,8 @@ class ClusterStateTest {
     cluster.assertRejected(Code.BUSY, new ClusterVolumeChange.Rollback("#v", "#s"));
     cluster.assertRejected(Code.BUSY, trash("v", true));
 
-    cluster.change(new ClusterVolumeChange.Update("#v", "w", List.of("hold"), List.of(), null, null));
+    cluster.change(
+        new ClusterVolumeChange.Update("#v", "w", List.of("hold"), List.of(), null, null));
     assertEquals(Optional.empty(), state.volume("v"));
     assertEquals(Set.of("hold"), state.volume("w").orElseThrow().tags());
     cluster.assertRejected(Code.STALE, new ClusterVolumeChange.RequireTags("#v", new TreeSet<>()));
@@ -199,18 +214,22 @@ class ClusterStateTest {
   void aTokenAdmitsOneNodeOfItsRoleBeforeItExpires() {
     var now = Instant.EPOCH;
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
-    var token = new MetadataCommand.AddToken("secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
+    var token =
+        new MetadataCommand.AddToken("secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
     cluster.apply(token);
     cluster.assertRejected(Code.DENIED, new MetadataCommand.RedeemToken("guess", node, "key", now));
-    cluster.assertRejected(Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
+    cluster.assertRejected(
+        Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
     cluster.assertRejected(
         Code.DENIED,
-        new MetadataCommand.RedeemToken("secret", new PeerIdentity(PeerIdentity.Role.MASTER, "d9"), "key", now));
+        new MetadataCommand.RedeemToken(
+            "secret", new PeerIdentity(PeerIdentity.Role.MASTER, "d9"), "key", now));
 
     cluster.apply(new MetadataCommand.RedeemToken("secret", node, "key", now));
     cluster.apply(new MetadataCommand.RedeemToken("secret", node, "key", now));
     cluster.apply(token);
-    cluster.assertRejected(Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "other", now));
+    cluster.assertRejected(
+        Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "other", now));
   }
 
   @Test
@@ -218,7 +237,8 @@ class ClusterStateTest {
     var now = Instant.EPOCH;
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
     for (var secret : List.of("spent", "next", "spare")) {
-      cluster.apply(new MetadataCommand.AddToken(secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
+      cluster.apply(
+          new MetadataCommand.AddToken(secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
     }
     var first = new MetadataCommand.RedeemToken("spent", node, "key", now);
     cluster.apply(first);
@@ -234,7 +254,8 @@ class ClusterStateTest {
     var loaded = new ClusterState(state.geometry());
     loaded.load(new ByteArrayInputStream(image(state)));
     assertEquals(
-        List.of(new EnrolledPeer(node, 1), new EnrolledPeer(PeerIdentity.FIRST_ADMIN, 1)), loaded.enrolledPeers());
+        List.of(new EnrolledPeer(node, 1), new EnrolledPeer(PeerIdentity.FIRST_ADMIN, 1)),
+        loaded.enrolledPeers());
   }
 
   @Test

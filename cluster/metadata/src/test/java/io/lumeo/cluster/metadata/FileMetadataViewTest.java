@@ -9,20 +9,20 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
-import io.lumeo.cluster.protocol.files.FileTotals;
-import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -88,11 +88,13 @@ class FileMetadataViewTest {
       applyUnchecked(command(new FileChange.SetProperty("filler/" + key, null, value)));
     }
     while (files().memoryRatio() < 1) {
-      versions.add(applyUnchecked(command(putting("old/" + versions.size(), FilePrecondition.NONE))));
+      versions.add(
+          applyUnchecked(command(putting("old/" + versions.size(), FilePrecondition.NONE))));
     }
 
     var refused = cluster.state.apply(command(putting("new", FilePrecondition.NONE)));
-    assertEquals(Code.NO_SPACE, assertInstanceOf(MetadataCommandResult.Rejected.class, refused).code());
+    assertEquals(
+        Code.NO_SPACE, assertInstanceOf(MetadataCommandResult.Rejected.class, refused).code());
 
     applyUnchecked(command(new FileChange.SetProperty("filler/0", value, value.substring(1))));
     applyUnchecked(command(new FileChange.Delete("old/0", FilePrecondition.NONE)));
@@ -192,7 +194,8 @@ class FileMetadataViewTest {
 
     refuse(Code.LEASE_LOST, putting("sealed", FilePrecondition.NONE));
     refuse(Code.BUSY, new FileChange.DropSegment(segment));
-    cluster.assertRejected(Code.INVALID, new ClusterVolumeChange.Delete(FileSegment.volume(segment)));
+    cluster.assertRejected(
+        Code.INVALID, new ClusterVolumeChange.Delete(FileSegment.volume(segment)));
   }
 
   @Test
@@ -215,7 +218,8 @@ class FileMetadataViewTest {
   @Test
   void snapshotPreservesAllFileMetadata() throws IOException {
     long first = put("f");
-    apply(new FileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
+    apply(
+        new FileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
     apply(new FileChange.Delete("f", FilePrecondition.NONE));
     apply(new FileChange.AppendSpan(7, 0, written(10)));
     long upload = apply(new FileChange.BeginUpload("u", NO_METADATA));
@@ -318,10 +322,12 @@ class FileMetadataViewTest {
   void theLastCommandOfAnUploadWithAllItsPartsFitsTheLog() {
     var numbers = IntStream.rangeClosed(1, MultipartUpload.MAX_PARTS).boxed().toList();
     var metadata = new TreeMap<>(Map.of("k", "v".repeat(FileVersion.MAX_METADATA_BYTES - 1)));
-    var complete = new FileChange.CompleteUpload(1, numbers, 1, "", metadata, FilePrecondition.NONE);
+    var complete =
+        new FileChange.CompleteUpload(1, numbers, 1, "", metadata, FilePrecondition.NONE);
 
     assertTrue(
-        MetadataCommandCodec.encode(command(complete)).length < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
+        MetadataCommandCodec.encode(command(complete)).length
+            < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
   }
 
   /// Creates a file of full spans in unleased segments.
@@ -334,11 +340,13 @@ class FileMetadataViewTest {
       }
       var span = new FileSpan(segment, end, spanBytes, Collections.nCopies(8, index));
       end += spanBytes;
-      applyUnchecked(command(new FileChange.AppendSpan(1, index, new FileChange.WrittenSpan(span, epoch))));
+      applyUnchecked(
+          command(new FileChange.AppendSpan(1, index, new FileChange.WrittenSpan(span, epoch))));
     }
     endLease();
     var content = new FileChange.UploadContent(1, spans, null, "");
-    return applyUnchecked(command(new FileChange.Put("large", content, NO_METADATA, FilePrecondition.NONE)));
+    return applyUnchecked(
+        command(new FileChange.Put("large", content, NO_METADATA, FilePrecondition.NONE)));
   }
 
   private void requireLocated(long id, int spans) {
@@ -377,7 +385,9 @@ class FileMetadataViewTest {
   }
 
   private void rule(String prefix, Duration versions, Duration trash) {
-    apply(new FileChange.SetRule(new DirectoryRule(prefix, versions, trash, RedundancyPolicy.DEFAULT)));
+    apply(
+        new FileChange.SetRule(
+            new DirectoryRule(prefix, versions, trash, RedundancyPolicy.DEFAULT)));
   }
 
   private long put(String path) {
@@ -389,7 +399,8 @@ class FileMetadataViewTest {
   }
 
   private FileChange.UploadContent content(int sizeBytes) {
-    return new FileChange.UploadContent(0, 0, written(sizeBytes), "0123456789abcdef0123456789abcdef");
+    return new FileChange.UploadContent(
+        0, 0, written(sizeBytes), "0123456789abcdef0123456789abcdef");
   }
 
   private FileChange.WrittenSpan written(int sizeBytes) {
@@ -405,7 +416,9 @@ class FileMetadataViewTest {
   }
 
   private void attach() {
-    epoch = applyUnchecked(new MetadataCommand.GrantLease(FileSegment.volume(segment), "g", "g:1", 1, ++changes));
+    epoch =
+        applyUnchecked(
+            new MetadataCommand.GrantLease(FileSegment.volume(segment), "g", "g:1", 1, ++changes));
   }
 
   private void endLease() {
@@ -414,7 +427,8 @@ class FileMetadataViewTest {
 
   /// Applies a command without the invariant check, which scans the entire state.
   private long applyUnchecked(MetadataCommand command) {
-    return assertInstanceOf(MetadataCommandResult.Applied.class, cluster.state.apply(command)).commandIndex();
+    return assertInstanceOf(MetadataCommandResult.Applied.class, cluster.state.apply(command))
+        .commandIndex();
   }
 
   private long apply(FileChange change) {

@@ -76,7 +76,8 @@ class LogFormatTest {
 
   private static List<String> record() throws IOException {
     var lines = new ArrayList<String>();
-    RecordSamples.of(MetadataCommand.class).forEach(command -> lines.add("entry " + entry(command)));
+    RecordSamples.of(MetadataCommand.class)
+        .forEach(command -> lines.add("entry " + entry(command)));
     var state = new ClusterState(TINY);
     var commands = new RandomCommandGenerator(new Random(1), state);
     IntStream.range(0, 300).forEach(_ -> state.apply(commands.next()));
@@ -86,7 +87,9 @@ class LogFormatTest {
   }
 
   private static String entry(MetadataCommand command) {
-    return command.getClass().getSimpleName() + " " + HEX.formatHex(MetadataCommandCodec.encode(command));
+    return command.getClass().getSimpleName()
+        + " "
+        + HEX.formatHex(MetadataCommandCodec.encode(command));
   }
 
   private static List<String> contents(ClusterState state) {

@@ -40,7 +40,8 @@ class MetadataCommandCodecTest {
             new MetadataCommand.ReportDatanode(status, large, Collections.nCopies(most, usage)),
             new MetadataCommand.CloseExtents("v", large, numbers, numbers),
             new MetadataCommand.CommitRecovery(
-                large, Collections.nCopies(most, new MetadataCommand.RecoveredExtent(large, nodes))))) {
+                large,
+                Collections.nCopies(most, new MetadataCommand.RecoveredExtent(large, nodes))))) {
       assertTrue(MetadataCommandCodec.encode(command).length < ReplicatedLog.MAX_COMMAND_BYTES);
     }
   }

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -71,13 +71,18 @@ class MetadataScaleTest {
       var uuid = "#v" + volume;
       apply(
           cluster.command(
-              create("v" + volume, SLOTS * ExtentGeometry.STANDARD.extentBytes(), options(3, true))));
+              create(
+                  "v" + volume, SLOTS * ExtentGeometry.STANDARD.extentBytes(), options(3, true))));
       long epoch = apply(new MetadataCommand.GrantLease(uuid, "g", "g:1", 1, 1)).commandIndex();
       for (int slot = 0; slot < SLOTS; slot++) {
         var begun = apply(new MetadataCommand.BeginOpen(uuid, epoch, slot));
         var located = cluster.extent(begun.pid()).located();
-        apply(new MetadataCommand.CommitOpen(uuid, epoch, slot, begun.pid(), begun.commandIndex(), located));
-        apply(new MetadataCommand.CloseExtents(uuid, epoch, begun.pids(), List.of(begun.commandIndex())));
+        apply(
+            new MetadataCommand.CommitOpen(
+                uuid, epoch, slot, begun.pid(), begun.commandIndex(), located));
+        apply(
+            new MetadataCommand.CloseExtents(
+                uuid, epoch, begun.pids(), List.of(begun.commandIndex())));
       }
       apply(new MetadataCommand.EndLease(uuid, epoch));
     }
@@ -94,8 +99,7 @@ class MetadataScaleTest {
   static <T> T timed(String what, Step<T> step) throws IOException {
     var start = cpuTime();
     var result = step.run();
-    LOG.log(
-        System.Logger.Level.INFO, what + ": " + cpuTime().minus(start).toMillis() + " ms");
+    LOG.log(System.Logger.Level.INFO, what + ": " + cpuTime().minus(start).toMillis() + " ms");
     return result;
   }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -47,7 +47,8 @@ public final class ModelCluster {
     return new ClusterVolumeChange.Options(replicas, 1, thick, null, false);
   }
 
-  public static ClusterVolumeChange create(String name, long sizeBytes, ClusterVolumeChange.Options options) {
+  public static ClusterVolumeChange create(
+      String name, long sizeBytes, ClusterVolumeChange.Options options) {
     return new ClusterVolumeChange.Create("#" + name, name, sizeBytes, options, new TreeSet<>());
   }
 
@@ -96,7 +97,8 @@ public final class ModelCluster {
   /// Asserts that a command is rejected, and returns the message.
   public String assertRejected(Code code, MetadataCommand command) {
     var before = image(state);
-    var refusal = assertInstanceOf(MetadataCommandResult.Rejected.class, state.apply(command)).toException();
+    var refusal =
+        assertInstanceOf(MetadataCommandResult.Rejected.class, state.apply(command)).toException();
     assertEquals(code, refusal.code(), refusal.getMessage());
     assertArrayEquals(before, image(state));
     return String.valueOf(refusal.getMessage());
@@ -115,7 +117,8 @@ public final class ModelCluster {
   }
 
   public long attach(String name) {
-    return apply(new MetadataCommand.GrantLease("#" + name, "g1", "g1:1", 1, ++counter)).commandIndex();
+    return apply(new MetadataCommand.GrantLease("#" + name, "g1", "g1:1", 1, ++counter))
+        .commandIndex();
   }
 
   public ExtentMetadata open(String name, long epoch, int slot) {
@@ -125,7 +128,9 @@ public final class ModelCluster {
         (extent.written() ? extent.current() : extent.located())
             .stream().filter(id -> state.node(id).orElseThrow().up()).toList();
     up.forEach(id -> node(id).prepare(extent));
-    apply(new MetadataCommand.CommitOpen("#" + name, epoch, slot, begun.pid(), begun.commandIndex(), up));
+    apply(
+        new MetadataCommand.CommitOpen(
+            "#" + name, epoch, slot, begun.pid(), begun.commandIndex(), up));
     return extent(begun.pid());
   }
 

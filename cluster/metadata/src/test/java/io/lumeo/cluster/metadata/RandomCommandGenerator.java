@@ -4,9 +4,9 @@ import static io.lumeo.cluster.metadata.ModelCluster.EXTENT;
 import static io.lumeo.cluster.metadata.ModelCluster.TINY;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 
-import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,7 +70,8 @@ final class RandomCommandGenerator {
 
   private MetadataCommand fresh() {
     return switch (random.nextInt(24)) {
-      case 0, 1, 2, 3 -> new MetadataCommand.ChangeVolumes("c" + ++counter, change(), Instant.EPOCH);
+      case 0, 1, 2, 3 ->
+          new MetadataCommand.ChangeVolumes("c" + ++counter, change(), Instant.EPOCH);
       case 4, 5 -> report();
       case 6 -> new MetadataCommand.ScanSpace();
       case 7 -> ofNodes();
@@ -90,7 +91,9 @@ final class RandomCommandGenerator {
           new MetadataCommand.SetMode(
               node(), rarely() ? pick(List.of(NodeMode.values())) : NodeMode.IN_SERVICE);
       case 3 -> new MetadataCommand.SetRepair(random.nextBoolean(), random.nextInt(-1, 9));
-      case 4 -> new MetadataCommand.SetProfile(rarely() ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT);
+      case 4 ->
+          new MetadataCommand.SetProfile(
+              rarely() ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT);
       default -> new MetadataCommand.SetLiveness(node(), random.nextInt(3) > 0);
     };
   }
@@ -100,7 +103,9 @@ final class RandomCommandGenerator {
     var node =
         new ModelDatanode(id, "h" + id.hashCode() % 3, "z", TINY, random.nextInt(4, 24) * EXTENT);
     node.tier =
-        rarely() ? null : new DatanodeStatus.TierUsage(8 * EXTENT, random.nextLong(8 * EXTENT), 0, 0);
+        rarely()
+            ? null
+            : new DatanodeStatus.TierUsage(8 * EXTENT, random.nextLong(8 * EXTENT), 0, 0);
     var usages = new ArrayList<MetadataCommand.ReplicaUsage>();
     for (var extent : state.extentsOn(id, 0, 100)) {
       usages.add(
@@ -126,7 +131,9 @@ final class RandomCommandGenerator {
       case 0 -> new MetadataCommand.AddReplica(extent.pid(), node());
       case 1 -> new MetadataCommand.DropReplica(extent.pid(), extent.version(), node(), rarely());
       case 2 -> new MetadataCommand.AbortOpen(extent.pid(), extent.version());
-      default -> new MetadataCommand.MarkReplicaCurrent(extent.pid(), extent.version(), pick(extent.located()));
+      default ->
+          new MetadataCommand.MarkReplicaCurrent(
+              extent.pid(), extent.version(), pick(extent.located()));
     };
   }
 
@@ -169,7 +176,8 @@ final class RandomCommandGenerator {
       return new MetadataCommand.EndLease(lease.volume(), lease.epoch());
     }
     if (active.isEmpty() || rarely()) {
-      return new MetadataCommand.BeginOpen(lease.volume(), lease.epoch(), random.nextInt(slots.size() + 1));
+      return new MetadataCommand.BeginOpen(
+          lease.volume(), lease.epoch(), random.nextInt(slots.size() + 1));
     }
     var extent = pick(active);
     if (extent.pendingGeneration() == 0) {

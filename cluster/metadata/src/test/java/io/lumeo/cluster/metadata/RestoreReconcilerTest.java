@@ -12,14 +12,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.RestoreReport;
@@ -68,8 +68,10 @@ class RestoreReconcilerTest {
     long pid = write("v", 1);
     var id = restore(backup, "d1", "d2", "d3").orphans().getFirst().id();
 
-    restored.assertRejected(Code.REFUSED, new MetadataCommand.RemoveNode(old.extent(pid).current().getFirst()));
-    restored.assertRejected(Code.NOT_FOUND, new MetadataCommand.AdoptOrphans("x", "#w", "w", null, Instant.EPOCH));
+    restored.assertRejected(
+        Code.REFUSED, new MetadataCommand.RemoveNode(old.extent(pid).current().getFirst()));
+    restored.assertRejected(
+        Code.NOT_FOUND, new MetadataCommand.AdoptOrphans("x", "#w", "w", null, Instant.EPOCH));
     var adoption = new MetadataCommand.AdoptOrphans(id, "#w", "w", null, Instant.EPOCH);
     restored.apply(adoption);
     restored.apply(adoption);
@@ -88,7 +90,8 @@ class RestoreReconcilerTest {
 
     assertEquals(List.of(new RestoreReport.ChangedVolume("v", 0, 1)), report.volumes());
     assertTrue(restored.extent(pid).generation() > old.state.lastCommandIndex());
-    assertEquals(List.of(holder), restored.state.nodes().stream().map(DatanodeMetadata::id).toList());
+    assertEquals(
+        List.of(holder), restored.state.nodes().stream().map(DatanodeMetadata::id).toList());
     assertFalse(restored.state.isAdmitted(holder));
     restored.apply(new MetadataCommand.AdmitDatanode(holder));
     assertTrue(restored.state.isAdmitted(holder));
@@ -128,7 +131,8 @@ class RestoreReconcilerTest {
 
     old.assertRejected(Code.STALE, new MetadataCommand.LoadState(0, whole, true));
     restored.assertRejected(Code.STALE, new MetadataCommand.LoadState(1, whole, true));
-    restored.assertRejected(Code.DAMAGED, new MetadataCommand.LoadState(0, whole.substring(0, 40), true));
+    restored.assertRejected(
+        Code.DAMAGED, new MetadataCommand.LoadState(0, whole.substring(0, 40), true));
   }
 
   @Test
@@ -138,7 +142,8 @@ class RestoreReconcilerTest {
     var open = old.open("v", epoch, 0);
     old.assertRejected(Code.BUSY, new MetadataCommand.FreezeExtents("b"));
     old.apply(
-        new MetadataCommand.CloseExtents("#v", epoch, List.of(open.pid()), List.of(open.generation())));
+        new MetadataCommand.CloseExtents(
+            "#v", epoch, List.of(open.pid()), List.of(open.generation())));
 
     old.apply(new MetadataCommand.FreezeExtents("b"));
 
@@ -172,7 +177,9 @@ class RestoreReconcilerTest {
               .map(this::report)
               .toList();
       reportSet.add(
-          old.state.node(node).orElseThrow().status(), new DatanodeRequest.HighWaterMarks(0, 0), reports);
+          old.state.node(node).orElseThrow().status(),
+          new DatanodeRequest.HighWaterMarks(0, 0),
+          reports);
     }
     var text =
         Base64.getEncoder()

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.MasterClient;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -52,8 +52,7 @@ public final class AdminClient implements AutoCloseable {
     if (masters.isEmpty()) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "%s lists no masters; add their addresses, one per line"
-              .formatted(dir.resolve(MASTERS)));
+          "%s lists no masters; add their addresses, one per line".formatted(dir.resolve(MASTERS)));
     }
     var opened = new AdminClient(credentials, masters);
     CertificateRenewer.startRenewal(opened.loop, credentials, opened.client);
@@ -87,7 +86,7 @@ public final class AdminClient implements AutoCloseable {
   /// Sends a request to the leader, retrying for about 15 s.
   ///
   /// @throws ClusterException the leader's error; after `UNREACHABLE` or `NOT_LEADER` the outcome
-  ///     of a change is unknown
+  ///   of a change is unknown
   /// @throws InterruptedIOException if the thread is interrupted
   public <R extends Record> R call(ClusterRequest<R> request) throws IOException {
     return call(request, ATTEMPT_TIMEOUT, TIMEOUT);
@@ -97,8 +96,8 @@ public final class AdminClient implements AutoCloseable {
   ///
   /// @param attemptTimeout how long to wait for one master
   /// @throws IOException if the request fails or times out, or the thread is interrupted
-  public <R extends Record> R call(ClusterRequest<R> request, Duration attemptTimeout, Duration timeout)
-      throws IOException {
+  public <R extends Record> R call(
+      ClusterRequest<R> request, Duration attemptTimeout, Duration timeout) throws IOException {
     return await(() -> client.call(request, attemptTimeout, timeout));
   }
 
@@ -121,8 +120,7 @@ public final class AdminClient implements AutoCloseable {
   @Override
   public void close() {
     failAll(
-        new ClusterException(
-            ClusterException.Code.UNREACHABLE, "the cluster client is closed"));
+        new ClusterException(ClusterException.Code.UNREACHABLE, "the cluster client is closed"));
     loop.close();
     network.close();
   }
@@ -135,7 +133,8 @@ public final class AdminClient implements AutoCloseable {
       if (ended.isDone()) {
         ended.get();
       }
-      loop.execute(() -> loop.onComplete(call.get(), result::complete, result::completeExceptionally));
+      loop.execute(
+          () -> loop.onComplete(call.get(), result::complete, result::completeExceptionally));
       return result.get();
     } catch (ExecutionException e) {
       throw ClusterException.of(e);

@@ -41,7 +41,8 @@ public final class CertificateAuthority {
     if (directory.has(CredentialsDirectory.CA_CERTIFICATE)) {
       throw new ClusterException(
           ClusterException.Code.ALREADY_EXISTS,
-          "%s already belongs to a cluster; specify an empty directory for a new one".formatted(dir));
+          "%s already belongs to a cluster; specify an empty directory for a new one"
+              .formatted(dir));
     }
     try {
       var keys = PemCodec.newKeyPair();
@@ -85,7 +86,10 @@ public final class CertificateAuthority {
     try {
       var keys = PemCodec.newKeyPair();
       return NodeCredentials.store(
-          dir, certificate, keys.getPrivate(), issue(new EnrolledPeer(node, 0), keys.getPublic(), now));
+          dir,
+          certificate,
+          keys.getPrivate(),
+          issue(new EnrolledPeer(node, 0), keys.getPublic(), now));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK cannot sign with P-256", e);
     }
@@ -98,7 +102,10 @@ public final class CertificateAuthority {
     var signer = new CertificateSigner(certificate.getSubjectX500Principal(), key);
     var issued =
         signer.signNode(
-            new CertificateSubject(node, clusterUuid(), holder.revocations()), publicKey, now, NODE_VALIDITY);
+            new CertificateSubject(node, clusterUuid(), holder.revocations()),
+            publicKey,
+            now,
+            NODE_VALIDITY);
     return new JoinRequest.CertificateReply(
         PemCodec.of(issued), node.role() == PeerIdentity.Role.MASTER ? PemCodec.of(key) : null);
   }

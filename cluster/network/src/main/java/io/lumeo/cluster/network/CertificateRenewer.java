@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps a node's [NodeCredentials] current. It renews the certificate and key after a month, without
-/// affecting open connections, and polls for revocations.
+/// Keeps a node's [NodeCredentials] current. It renews the certificate and key after a month,
+/// without affecting open connections, and polls for revocations.
 public final class CertificateRenewer {
   private static final System.Logger LOG = System.getLogger(CertificateRenewer.class.getName());
   private static final Duration PERIOD = Duration.ofHours(1);
@@ -39,7 +39,8 @@ public final class CertificateRenewer {
   /// @param masters at least one master address
   public static void start(
       EventLoop loop, RpcTransport network, NodeCredentials credentials, List<String> masters) {
-    var renewer = new CertificateRenewer(loop, credentials, new MasterClient(loop, network, masters));
+    var renewer =
+        new CertificateRenewer(loop, credentials, new MasterClient(loop, network, masters));
     loop.execute(renewer::renewIfDue);
     loop.execute(renewer::fetchRevocations);
   }
@@ -101,7 +102,8 @@ public final class CertificateRenewer {
     var keys = PemCodec.newKeyPair();
     return masters
         .call(
-            new JoinRequest.RenewCertificate(PemCodec.of(keys.getPublic()), credentials.subject().revocations()),
+            new JoinRequest.RenewCertificate(
+                PemCodec.of(keys.getPublic()), credentials.subject().revocations()),
             ATTEMPT_TIMEOUT,
             TIMEOUT)
         .thenCompose(issued ->

@@ -2,10 +2,10 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.Sha256;
@@ -61,7 +61,9 @@ public final class CertificateService implements RpcHandler {
       return switch (joinRequest) {
         case JoinRequest.Join join -> join(join);
         case JoinRequest.RenewCertificate reissue ->
-            issue(new EnrolledPeer(from, reissue.revocations()), PemCodec.publicKey(reissue.publicKey()));
+            issue(
+                new EnrolledPeer(from, reissue.revocations()),
+                PemCodec.publicKey(reissue.publicKey()));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -71,7 +73,8 @@ public final class CertificateService implements RpcHandler {
     }
   }
 
-  private CompletableFuture<? extends Record> revoke(PeerIdentity from, AdminRequest.Revoke request) {
+  private CompletableFuture<? extends Record> revoke(
+      PeerIdentity from, AdminRequest.Revoke request) {
     try {
       CertificateSubject.validate(request.peer());
     } catch (ClusterException invalid) {
@@ -111,11 +114,13 @@ public final class CertificateService implements RpcHandler {
     return result;
   }
 
-  private CompletableFuture<JoinRequest.CertificateReply> issue(EnrolledPeer holder, PublicKey key) {
+  private CompletableFuture<JoinRequest.CertificateReply> issue(
+      EnrolledPeer holder, PublicKey key) {
     var node = holder.peer();
     LOG.log(
         System.Logger.Level.INFO,
-        "issuing a certificate to %s %s".formatted(JsonRecordMapper.enumName(node.role()), node.id()));
+        "issuing a certificate to %s %s"
+            .formatted(JsonRecordMapper.enumName(node.role()), node.id()));
     var now = loop.now();
     return loop.runBlocking(() -> {
       try {

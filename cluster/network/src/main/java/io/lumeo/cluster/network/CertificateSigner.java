@@ -37,7 +37,8 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
   }
 
-  X509Certificate signNode(CertificateSubject subject, PublicKey publicKey, Instant now, Duration validity)
+  X509Certificate signNode(
+      CertificateSubject subject, PublicKey publicKey, Instant now, Duration validity)
       throws GeneralSecurityException, IOException {
     // A node is known by its subject, not by its address. The names are for libraries that want
     // one.

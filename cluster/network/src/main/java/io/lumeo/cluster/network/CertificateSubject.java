@@ -11,8 +11,8 @@ import javax.security.auth.x500.X500Principal;
 
 /// The subject of a node certificate: `CN=` the node, `OU=` its role, `O=` the cluster uuid.
 ///
-/// @param revocations see [io.lumeo.cluster.protocol.status.EnrolledPeer]; stored in the high bits of
-///     the serial number
+/// @param revocations see [io.lumeo.cluster.protocol.status.EnrolledPeer]; stored in the high bits
+///   of the serial number
 record CertificateSubject(PeerIdentity peer, String cluster, int revocations) {
   private static final int RANDOM_BITS = 127;
 

@@ -26,8 +26,8 @@ public final class ClusterJoinClient {
   ///
   /// @param masters their addresses, at least one
   /// @throws ClusterException if the token is refused or no leader is reached
-  public static NodeCredentials join(JoinToken token, PeerIdentity node, List<String> masters, Path dir)
-      throws IOException {
+  public static NodeCredentials join(
+      JoinToken token, PeerIdentity node, List<String> masters, Path dir) throws IOException {
     return join(token, node, masters, dir, TIMEOUT);
   }
 
@@ -37,7 +37,10 @@ public final class ClusterJoinClient {
     CertificateSubject.validate(node);
     var tls =
         FramedTlsConnection.tls(
-            new ClusterTrustManager(token.fingerprint(), new PeerIdentity.Role[] {PeerIdentity.Role.MASTER}, _ -> false));
+            new ClusterTrustManager(
+                token.fingerprint(),
+                new PeerIdentity.Role[] {PeerIdentity.Role.MASTER},
+                _ -> false));
     var retries = new RetryWindow(timeout, RETRY_DELAY);
     var keys = keys(new CredentialsDirectory(dir));
     var request = new JoinRequest.Join(token.secret(), node, PemCodec.of(keys.getPublic()));
@@ -74,7 +77,8 @@ public final class ClusterJoinClient {
     }
     var keys = PemCodec.newKeyPair();
     directory.write(
-        CredentialsDirectory.JOINING, PemCodec.of(keys.getPrivate()) + PemCodec.of(keys.getPublic()));
+        CredentialsDirectory.JOINING,
+        PemCodec.of(keys.getPrivate()) + PemCodec.of(keys.getPublic()));
     return keys;
   }
 
@@ -96,6 +100,9 @@ public final class ClusterJoinClient {
               .formatted(address, RpcClientConnection.reason(e)));
     }
     return NodeCredentials.store(
-        dir, connection.caCertificate(), key, (JoinRequest.CertificateReply) RpcMessageCodec.reply(reply, request));
+        dir,
+        connection.caCertificate(),
+        key,
+        (JoinRequest.CertificateReply) RpcMessageCodec.reply(reply, request));
   }
 }

@@ -71,7 +71,8 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     }
     var role = subject.peer().role();
     if (!roles.isEmpty() && !roles.contains(role)) {
-      throw new CertificateException("its certificate has the role " + JsonRecordMapper.enumName(role));
+      throw new CertificateException(
+          "its certificate has the role " + JsonRecordMapper.enumName(role));
     }
   }
 

@@ -42,8 +42,9 @@ enum ConnectFailureCause {
     var hint =
         switch (this) {
           case ADDRESS -> "check the address: the node's 'address' must resolve to its machine";
-          case PORT -> "check the port: the node must be running, with matching 'listen' and 'port'"
-              + " settings";
+          case PORT ->
+              "check the port: the node must be running, with matching 'listen' and 'port'"
+                  + " settings";
           case FIREWALL -> "check the firewall: packets are dropped, or its machine is off";
           case CLOCK -> "check the clock: certificates need the right date on both machines";
           case CERTIFICATE ->

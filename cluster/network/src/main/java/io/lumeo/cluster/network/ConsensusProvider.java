@@ -25,7 +25,10 @@ public interface ConsensusProvider {
   /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
   /// @throws IOException if the port is taken
   Log open(
-      EventLoop loop, NodeCredentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      EventLoop loop,
+      NodeCredentials credentials,
+      Settings settings,
+      ReplicatedLog.StateMachine state)
       throws IOException;
 
   /// Applies to `state` everything that a stopped master knew to be committed. Needs no other
@@ -49,13 +52,13 @@ public interface ConsensusProvider {
   ///
   /// @param listen the address for connections from other masters
   /// @param electionTimeout a follower starts an election after one to two times this period
-  ///     without a leader
+  ///   without a leader
   /// @param firstElectionTimeout the election timeout from startup until the master sees a leader
-  ///     or loses a vote; a shutdown waits at most twice this for a successor
+  ///   or loses a vote; a shutdown waits at most twice this for a successor
   /// @param maxLogBytes exceeded by at most one segment, provided that each snapshot completes
-  ///     before another quarter is written
+  ///   before another quarter is written
   /// @param onFailure called when the log becomes unusable; the loop keeps running so that the log
-  ///     can be closed
+  ///   can be closed
   record Settings(
       Path directory,
       InetSocketAddress listen,

@@ -51,7 +51,8 @@ final class FramedTlsConnection {
   private final Optional<String> versionConflict;
   private final WireSchema schema;
 
-  private FramedTlsConnection(BufferedSocket socket, SSLSocket tls, RpcHandshake own) throws IOException {
+  private FramedTlsConnection(BufferedSocket socket, SSLSocket tls, RpcHandshake own)
+      throws IOException {
     var parameters = tls.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
@@ -69,7 +70,8 @@ final class FramedTlsConnection {
     }
     this.socket = socket;
     this.chain = chain(tls);
-    this.subject = chain.isEmpty() ? new CertificateSubject(anonymousPeer(socket), "", 0) : subject(chain);
+    this.subject =
+        chain.isEmpty() ? new CertificateSubject(anonymousPeer(socket), "", 0) : subject(chain);
     this.input = new DataInputStream(tls.getInputStream());
     this.output = new BufferedOutputStream(tls.getOutputStream(), TLS_RECORD_BYTES);
     this.handshake = http ? own : exchangeHandshake(own); // an HTTP client sends none
@@ -125,7 +127,9 @@ final class FramedTlsConnection {
   /// revoked certificate is anonymous.
   Optional<NodeHttpConnection> asHttp(RevocationList revoked) {
     var peer = revoked.isRevoked(subject) ? anonymousPeer(socket) : peer();
-    return http ? Optional.of(new NodeHttpConnection(peer, socket, input, output)) : Optional.empty();
+    return http
+        ? Optional.of(new NodeHttpConnection(peer, socket, input, output))
+        : Optional.empty();
   }
 
   /// The peer's handshake.

@@ -17,8 +17,7 @@ public final class NodeAddressResolver {
   public static InetSocketAddress resolve(String address) throws UnknownHostException {
     var parts = ADDRESS.matcher(address);
     if (!parts.matches() || Integer.parseInt(parts.group(2)) > 0xffff) {
-      throw new UnknownHostException(
-          "invalid address '%s': expected host:port".formatted(address));
+      throw new UnknownHostException("invalid address '%s': expected host:port".formatted(address));
     }
     return new InetSocketAddress(
         InetAddress.getByName(parts.group(1)), Integer.parseInt(parts.group(2)));

@@ -32,7 +32,8 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
 
   /// Returns the cause and advice, or empty if the node reports that it is healthy. Blocks.
   public Optional<String> diagnose(String node, String address) {
-    var otherProgram = Optional.of(ConnectFailureCause.PORT.appendHint("another program listens on " + address));
+    var otherProgram =
+        Optional.of(ConnectFailureCause.PORT.appendHint("another program listens on " + address));
     try {
       var response = fetchHealth(NodeAddressResolver.resolve(address));
       var nodeTime =
@@ -46,7 +47,10 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
     } catch (IOException e) {
       var reason = sanitize("%s does not respond (%s)".formatted(address, e.getMessage()));
       boolean connected = !(e instanceof HttpClient.ConnectTimeoutException);
-      return Optional.of(ConnectFailureCause.of(e, connected).map(cause -> cause.appendHint(reason)).orElse(reason));
+      return Optional.of(
+          ConnectFailureCause.of(e, connected)
+              .map(cause -> cause.appendHint(reason))
+              .orElse(reason));
     }
   }
 
@@ -66,9 +70,11 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
   private Optional<String> evaluate(String node, String name, Object health, Instant nodeTime) {
     var skew = Duration.between(clock.instant(), nodeTime).abs();
     if (!name.equals(node)) {
-      return Optional.of(ConnectFailureCause.ADDRESS.appendHint("%s responds at its address".formatted(name)));
+      return Optional.of(
+          ConnectFailureCause.ADDRESS.appendHint("%s responds at its address".formatted(name)));
     } else if (!cluster.equals(Json.at(health, "cluster"))) {
-      return Optional.of(ConnectFailureCause.CERTIFICATE.appendHint("it belongs to another cluster"));
+      return Optional.of(
+          ConnectFailureCause.CERTIFICATE.appendHint("it belongs to another cluster"));
     } else if (skew.compareTo(MAX_CLOCK_SKEW) > 0) {
       return Optional.of(ConnectFailureCause.CLOCK.appendHint("its time is " + nodeTime));
     }

@@ -30,14 +30,17 @@ public final class NodeCredentials {
   private final NodeKeyManager keys;
   private final RevocationList revoked;
 
-  private NodeCredentials(CredentialsDirectory directory, X509Certificate caCertificate, String node)
+  private NodeCredentials(
+      CredentialsDirectory directory, X509Certificate caCertificate, String node)
       throws GeneralSecurityException {
     var certificate = PemCodec.certificate(node);
     certificate.verify(caCertificate.getPublicKey());
     this.directory = directory;
     this.caCertificate = caCertificate;
     this.subject = CertificateSubject.of(certificate);
-    this.keys = new NodeKeyManager(requireMatchingKey(PemCodec.privateKey(node), certificate), certificate, caCertificate);
+    this.keys =
+        new NodeKeyManager(
+            requireMatchingKey(PemCodec.privateKey(node), certificate), certificate, caCertificate);
     this.revoked = RevocationList.load(directory);
   }
 
@@ -113,7 +116,8 @@ public final class NodeCredentials {
   /// Also accepts revoked certificates, so that a server can report the revocation to their
   /// holders.
   X509ExtendedTrustManager issuedTrustManager() {
-    return new ClusterTrustManager(fingerprint(), new PeerIdentity.Role[0], _ -> false, caCertificate);
+    return new ClusterTrustManager(
+        fingerprint(), new PeerIdentity.Role[0], _ -> false, caCertificate);
   }
 
   /// The revocations that this node has learnt of.

@@ -10,7 +10,8 @@ import java.net.Socket;
 ///
 /// @param peer anonymous, unless the client has shown a certificate of the cluster
 /// @param socket what lies beneath TLS: for addresses and timeouts, and to end the connection
-public record NodeHttpConnection(PeerIdentity peer, Socket socket, InputStream input, OutputStream output) {
+public record NodeHttpConnection(
+    PeerIdentity peer, Socket socket, InputStream input, OutputStream output) {
   /// Serves such connections.
   @FunctionalInterface
   public interface Server {
@@ -24,7 +25,9 @@ public record NodeHttpConnection(PeerIdentity peer, Socket socket, InputStream i
   ///
   /// @throws IOException if the socket is closed
   public static NodeHttpConnection plain(Socket socket) throws IOException {
-    var anonymous = new PeerIdentity(PeerIdentity.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
-    return new NodeHttpConnection(anonymous, socket, socket.getInputStream(), socket.getOutputStream());
+    var anonymous =
+        new PeerIdentity(PeerIdentity.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+    return new NodeHttpConnection(
+        anonymous, socket, socket.getInputStream(), socket.getOutputStream());
   }
 }

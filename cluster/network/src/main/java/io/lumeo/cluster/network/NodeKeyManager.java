@@ -34,7 +34,9 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
 
   @Override
   public X509Certificate[] getCertificateChain(String alias) {
-    return new X509Certificate[] {entries.get(Integer.parseInt(alias)).certificate(), caCertificate};
+    return new X509Certificate[] {
+      entries.get(Integer.parseInt(alias)).certificate(), caCertificate
+    };
   }
 
   @Override
@@ -77,6 +79,8 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
   }
 
   private @Nullable String alias(String... keyTypes) {
-    return List.of(keyTypes).contains(PemCodec.ALGORITHM) ? Integer.toString(entries.size() - 1) : null;
+    return List.of(keyTypes).contains(PemCodec.ALGORITHM)
+        ? Integer.toString(entries.size() - 1)
+        : null;
   }
 }

@@ -16,7 +16,8 @@ import java.util.Map;
 /// @param role the role that the node's certificate must have
 /// @param address `host:port`
 /// @param timeout the timeout for a whole request
-public record NodeRestClient(NodeCredentials credentials, PeerIdentity.Role role, String address, Duration timeout) {
+public record NodeRestClient(
+    NodeCredentials credentials, PeerIdentity.Role role, String address, Duration timeout) {
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
   /// Sends an empty POST and returns the JSON response. Blocks.

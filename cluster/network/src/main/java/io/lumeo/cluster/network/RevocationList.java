@@ -37,8 +37,7 @@ final class RevocationList {
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
-            "cannot read the revocation list in %s; fetching it again"
-                .formatted(directory.path()));
+            "cannot read the revocation list in %s; fetching it again".formatted(directory.path()));
         LOG.log(Level.DEBUG, "cause of the read failure", e);
       }
     }
@@ -57,7 +56,9 @@ final class RevocationList {
   }
 
   List<EnrolledPeer> all() {
-    return counts.entrySet().stream().map(it -> new EnrolledPeer(it.getKey(), it.getValue())).toList();
+    return counts.entrySet().stream()
+        .map(it -> new EnrolledPeer(it.getKey(), it.getValue()))
+        .toList();
   }
 
   /// How many revocations the file has.
@@ -90,7 +91,8 @@ final class RevocationList {
         .map(line -> line.split(" ", 3))
         .map(fields ->
             new EnrolledPeer(
-                new PeerIdentity(PeerIdentity.Role.valueOf(fields[0]), fields[1]), Integer.parseInt(fields[2])))
+                new PeerIdentity(PeerIdentity.Role.valueOf(fields[0]), fields[1]),
+                Integer.parseInt(fields[2])))
         .toList();
   }
 

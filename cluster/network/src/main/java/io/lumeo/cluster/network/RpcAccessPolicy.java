@@ -7,6 +7,7 @@ import static io.lumeo.cluster.protocol.PeerIdentity.Role.GATEWAY;
 import static io.lumeo.cluster.protocol.PeerIdentity.Role.MASTER;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -14,7 +15,6 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 
@@ -39,7 +39,8 @@ final class RpcAccessPolicy {
           role == MASTER;
       case DatanodeRequest<?> _, JoinRequest.RenewCertificate _, AdminRequest.ListEnrolledPeers _ ->
           role != ANONYMOUS;
-      case MasterRequest.Heartbeat beat -> from.equals(new PeerIdentity(DATANODE, beat.status().node()));
+      case MasterRequest.Heartbeat beat ->
+          from.equals(new PeerIdentity(DATANODE, beat.status().node()));
       case MasterRequest.RenewLeases renew -> isGateway(from, renew.status());
       case MasterRequest.AcquireLease acquire -> isGateway(from, acquire.gateway());
       case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.io.EOFException;
 import java.io.IOException;
@@ -131,7 +131,9 @@ final class RpcClientConnection {
     var request = call.request;
     if (request != null && !RpcAccessPolicy.mayServe(role, request)) {
       fail(
-          call, unreachable("a %s listens there; check the address".formatted(JsonRecordMapper.enumName(role))));
+          call,
+          unreachable(
+              "a %s listens there; check the address".formatted(JsonRecordMapper.enumName(role))));
       return;
     }
     var conflict = connection.versionConflict();
@@ -169,7 +171,10 @@ final class RpcClientConnection {
 
   private void onReply(FramedTlsConnection connection, PendingCall call, RpcFrame frame) {
     try {
-      var reply = call.request == null ? connection.handshake() : RpcMessageCodec.reply(frame, call.request);
+      var reply =
+          call.request == null
+              ? connection.handshake()
+              : RpcMessageCodec.reply(frame, call.request);
       remove(call);
       loop.execute(() -> call.result.complete(reply));
     } catch (ClusterException refusal) {
@@ -207,7 +212,9 @@ final class RpcClientConnection {
   }
 
   private String describe(Exception e) {
-    return ConnectFailureCause.of(e, socket.isConnected()).map(likelyCause -> likelyCause.appendHint(reason(e))).orElse(reason(e));
+    return ConnectFailureCause.of(e, socket.isConnected())
+        .map(likelyCause -> likelyCause.appendHint(reason(e)))
+        .orElse(reason(e));
   }
 
   static String reason(Exception e) {

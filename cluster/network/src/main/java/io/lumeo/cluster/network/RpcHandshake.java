@@ -32,7 +32,8 @@ public record RpcHandshake(SoftwareVersion software, long incarnation) {
     }
     var protocol =
         new ProtocolVersion(Integer.parseInt(line.group(1)), Integer.parseInt(line.group(2)));
-    return new RpcHandshake(new SoftwareVersion(line.group(3), protocol), Long.parseLong(line.group(4)));
+    return new RpcHandshake(
+        new SoftwareVersion(line.group(3), protocol), Long.parseLong(line.group(4)));
   }
 
   RpcFrame frame() {

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -98,7 +98,8 @@ final class RpcMessageCodec {
           if (type == null) {
             throw new ClusterException(
                 ClusterException.Code.INVALID,
-                "a node that runs %s does not support the request".formatted(SoftwareVersion.CURRENT),
+                "a node that runs %s does not support the request"
+                    .formatted(SoftwareVersion.CURRENT),
                 RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
           }
           yield (ClusterRequest<?>) bind(fields, frame, type);
@@ -180,7 +181,9 @@ final class RpcMessageCodec {
 
   private static RpcFrame json(long id, Class<?> type, Map<String, @Nullable Object> fields) {
     var data =
-        dataComponent(type).map(name -> (MemorySegment) fields.remove(name)).orElse(RpcFrame.NO_DATA);
+        dataComponent(type)
+            .map(name -> (MemorySegment) fields.remove(name))
+            .orElse(RpcFrame.NO_DATA);
     return new RpcFrame(RpcFrame.Kind.JSON, id, Json.write(fields), data);
   }
 
@@ -223,6 +226,7 @@ final class RpcMessageCodec {
   private static ClusterException decodeError(@Nullable String reason) {
     return new ClusterException(
         ClusterException.Code.INVALID,
-        "cannot decode a message: %s; check that both nodes run the same version".formatted(reason));
+        "cannot decode a message: %s; check that both nodes run the same version"
+            .formatted(reason));
   }
 }

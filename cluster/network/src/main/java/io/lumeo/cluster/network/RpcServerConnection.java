@@ -1,11 +1,11 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
@@ -82,7 +82,8 @@ final class RpcServerConnection {
         loop.onComplete(
             service.handle(connection.peer(), request),
             reply ->
-                replies.add(new Reply(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight)),
+                replies.add(
+                    new Reply(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight)),
             failure -> replies.add(new Reply(() -> RpcMessageCodec.failure(id, failure), weight))));
   }
 
@@ -93,7 +94,8 @@ final class RpcServerConnection {
       throw new ClusterException(
           ClusterException.Code.UNREACHABLE,
           "%s is rejected because it runs %s: %s"
-              .formatted(connection.peer().id(), connection.handshake().software(), conflict.get()));
+              .formatted(
+                  connection.peer().id(), connection.handshake().software(), conflict.get()));
     }
   }
 
@@ -102,7 +104,8 @@ final class RpcServerConnection {
     if (revoked.isRevoked(connection.subject())) {
       throw new ClusterException(
           ClusterException.Code.DENIED,
-          "the certificate of %s '%s' is revoked".formatted(JsonRecordMapper.enumName(peer.role()), peer.id()),
+          "the certificate of %s '%s' is revoked"
+              .formatted(JsonRecordMapper.enumName(peer.role()), peer.id()),
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
@@ -116,7 +119,10 @@ final class RpcServerConnection {
       throw new ClusterException(
           ClusterException.Code.DENIED,
           "the certificate of %s '%s' does not allow %s; check that the node's id and role are those it joined with"
-              .formatted(JsonRecordMapper.enumName(peer.role()), peer.id(), RpcMessageCodec.name(request.getClass())));
+              .formatted(
+                  JsonRecordMapper.enumName(peer.role()),
+                  peer.id(),
+                  RpcMessageCodec.name(request.getClass())));
     }
     return request;
   }

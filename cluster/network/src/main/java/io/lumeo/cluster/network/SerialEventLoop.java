@@ -140,7 +140,8 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
       if (!workers.awaitTermination(1, TimeUnit.MINUTES)) {
         System.getLogger(SerialEventLoop.class.getName())
             .log(
-                System.Logger.Level.WARNING, "stopping although disk I/O is still pending after one minute");
+                System.Logger.Level.WARNING,
+                "stopping although disk I/O is still pending after one minute");
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -102,7 +102,7 @@ public final class TlsRpcServer implements AutoCloseable {
       listener.close();
       throw new BindException(
           ("cannot listen on %s:%d: %s; choose another address or port, or stop the process"
-              + " that uses it")
+                  + " that uses it")
               .formatted(address.getHostString(), address.getPort(), e.getMessage()));
     }
     var server = new TlsRpcServer(listener, loop, credentials, service, http, software);
@@ -161,7 +161,8 @@ public final class TlsRpcServer implements AutoCloseable {
     } catch (SSLHandshakeException e) {
       LOG.log(
           System.Logger.Level.INFO,
-          "TLS handshake with %s failed: %s".formatted(socket.getRemoteSocketAddress(), e.getMessage()));
+          "TLS handshake with %s failed: %s"
+              .formatted(socket.getRemoteSocketAddress(), e.getMessage()));
     } catch (IOException | InterruptedException e) {
       // The normal end of a connection. The peer's pending calls report the cause.
       LOG.log(System.Logger.Level.DEBUG, "a connection has ended", e);
@@ -174,7 +175,8 @@ public final class TlsRpcServer implements AutoCloseable {
 
   private void serveTls(BufferedSocket socket) throws IOException, InterruptedException {
     var connection = FramedTlsConnection.accept(socket, tls, handshake);
-    if (connection.peer().role() != PeerIdentity.Role.ANONYMOUS && !revoked.isRevoked(connection.subject())) {
+    if (connection.peer().role() != PeerIdentity.Role.ANONYMOUS
+        && !revoked.isRevoked(connection.subject())) {
       unauthenticated.remove(socket);
       socket.setSoTimeout(IDLE_MILLIS);
     }

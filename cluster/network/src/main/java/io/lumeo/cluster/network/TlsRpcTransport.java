@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSocketFactory;
 
-/// The real [RpcTransport]: one TLS connection to each address, made at the first call and again after
-/// it breaks. Requests are pipelined, and replies come in any order.
+/// The real [RpcTransport]: one TLS connection to each address, made at the first call and again
+/// after it breaks. Requests are pipelined, and replies come in any order.
 ///
 /// Thread-safe.
 public final class TlsRpcTransport implements RpcTransport, AutoCloseable {

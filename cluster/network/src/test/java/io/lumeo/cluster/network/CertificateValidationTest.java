@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import java.io.IOException;
@@ -78,7 +78,8 @@ class CertificateValidationTest {
   @Test
   void aMismatchedKeyIsReportedAsDamage() throws IOException {
     var file = dir.resolve("client").resolve(CredentialsDirectory.NODE);
-    Files.writeString(file, PemCodec.of(PemCodec.newKeyPair().getPrivate()) + Files.readString(file));
+    Files.writeString(
+        file, PemCodec.of(PemCodec.newKeyPair().getPrivate()) + Files.readString(file));
     assertThatThrownBy(this::client).hasMessageContaining("the key does not match the certificate");
   }
 

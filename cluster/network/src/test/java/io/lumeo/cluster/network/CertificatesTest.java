@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -80,7 +80,8 @@ class CertificatesTest {
                 new CertificateService(nodes.loop, nodes.authority, own, this::spend, others)));
   }
 
-  private CompletableFuture<EnrolledPeer> spend(String secretHash, PeerIdentity node, String keyHash) {
+  private CompletableFuture<EnrolledPeer> spend(
+      String secretHash, PeerIdentity node, String keyHash) {
     if (!secretHash.equals(token.secretHash())
         || !spent.computeIfAbsent(secretHash, _ -> keyHash).equals(keyHash)) {
       return ClusterException.failure(Code.DENIED, "the token is unknown or spent");
@@ -116,7 +117,8 @@ class CertificatesTest {
 
   @Test
   void aMasterThatJoinsCanIssueToo() throws IOException {
-    ClusterJoinClient.join(token, new PeerIdentity(Role.MASTER, "m2"), List.of(master), dir.resolve("m2"));
+    ClusterJoinClient.join(
+        token, new PeerIdentity(Role.MASTER, "m2"), List.of(master), dir.resolve("m2"));
     assertThat(CertificateAuthority.load(dir.resolve("m2")).clusterUuid())
         .isEqualTo(nodes.authority.clusterUuid());
   }
@@ -125,8 +127,8 @@ class CertificatesTest {
   void aJoinThatWasCutOffCanBeRepeatedWithTheSameToken() throws IOException {
     var directory = dir.resolve("joined");
     losesTheAnswer.set(true);
-    assertThatThrownBy(
-            () -> ClusterJoinClient.join(token, DATANODE, List.of(master), directory, Duration.ZERO))
+    assertThatThrownBy(() ->
+            ClusterJoinClient.join(token, DATANODE, List.of(master), directory, Duration.ZERO))
         .hasMessage("deposed");
     assertThat(ClusterJoinClient.join(token, DATANODE, List.of(master), directory).peer())
         .isEqualTo(DATANODE);
@@ -142,7 +144,8 @@ class CertificatesTest {
                 CompletableFuture.<Ack>failedFuture(
                     new ClusterException(Code.NOT_LEADER, "follower", master)));
     assertThat(
-            ClusterJoinClient.join(token, DATANODE, List.of(follower), dir.resolve("joined"), HANG).peer())
+            ClusterJoinClient.join(token, DATANODE, List.of(follower), dir.resolve("joined"), HANG)
+                .peer())
         .isEqualTo(DATANODE);
   }
 
@@ -172,12 +175,15 @@ class CertificatesTest {
     var key = PemCodec.of(PemCodec.newKeyPair().getPublic());
     for (var join :
         List.of(
-            new JoinRequest.Join(token.secret(), new PeerIdentity(Role.DATANODE, "x,OU=MASTER"), key),
+            new JoinRequest.Join(
+                token.secret(), new PeerIdentity(Role.DATANODE, "x,OU=MASTER"), key),
             new JoinRequest.Join(token.secret(), DATANODE, "no key"))) {
-      assertThat(TlsNodeFixture.failureOf(network.call(master, join, HANG)).code()).isEqualTo(Code.INVALID);
+      assertThat(TlsNodeFixture.failureOf(network.call(master, join, HANG)).code())
+          .isEqualTo(Code.INVALID);
     }
     assertThat(spent).isEmpty();
-    assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12")).hasMessageContaining("invalid join token");
+    assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12"))
+        .hasMessageContaining("invalid join token");
   }
 
   @Test
@@ -198,7 +204,8 @@ class CertificatesTest {
                 .getNotAfter()
                 .toInstant())
         .isEqualTo(credentials.expires());
-    var address = TlsNodeFixture.address(nodes.listen(credentials, 0, (_, _) -> completedFuture(Ack.OK)));
+    var address =
+        TlsNodeFixture.address(nodes.listen(credentials, 0, (_, _) -> completedFuture(Ack.OK)));
     nodes
         .network(nodes.enroll(Role.GATEWAY, "g1"))
         .call(address, new DatanodeRequest.Ping(null), HANG)
@@ -220,13 +227,15 @@ class CertificatesTest {
     fromOther.call(ofOld, ping, HANG).join();
 
     revoke(DATANODE).join();
-    var renewal = new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 0);
+    var renewal =
+        new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 0);
     assertThat(TlsNodeFixture.failureOf(fromOld.call(master, renewal, HANG)))
         .hasMessageContaining("is revoked");
     CertificateRenewer.start(nodes.loop, fromOther, other, List.of(master));
     await().until(() -> other.revoked().saved() == 1);
 
-    assertThat(TlsNodeFixture.failureOf(fromOld.call(ofOther, ping, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(TlsNodeFixture.failureOf(fromOld.call(ofOther, ping, HANG)).code())
+        .isEqualTo(Code.DENIED);
     assertThat(TlsNodeFixture.failureOf(fromOther.call(ofOld, ping, HANG)))
         .hasMessageContaining("is revoked");
     var trustOfRaft = NodeCredentials.load(dir.resolve("d2")).trustManager();
@@ -243,16 +252,21 @@ class CertificatesTest {
 
   @Test
   void renewalCannotUndoARevocationAndSelfRevocationIsRejected() throws IOException {
-    var renewal = new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 1);
+    var renewal =
+        new JoinRequest.RenewCertificate(PemCodec.of(PemCodec.newKeyPair().getPublic()), 1);
     var network = nodes.network(nodes.enroll(Role.DATANODE, "d1"));
 
-    assertThat(TlsNodeFixture.failureOf(network.call(master, renewal, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(TlsNodeFixture.failureOf(network.call(master, renewal, HANG)).code())
+        .isEqualTo(Code.DENIED);
     assertThat(
-            TlsNodeFixture.failureOf(network.call(master, new AdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
+            TlsNodeFixture.failureOf(
+                    network.call(master, new AdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
                 .code())
         .isEqualTo(Code.DENIED);
-    assertThat(TlsNodeFixture.failureOf(revoke(PeerIdentity.FIRST_ADMIN)).code()).isEqualTo(Code.REFUSED);
-    assertThat(TlsNodeFixture.failureOf(revoke(new PeerIdentity(Role.ADMIN, "a b"))).code()).isEqualTo(Code.INVALID);
+    assertThat(TlsNodeFixture.failureOf(revoke(PeerIdentity.FIRST_ADMIN)).code())
+        .isEqualTo(Code.REFUSED);
+    assertThat(TlsNodeFixture.failureOf(revoke(new PeerIdentity(Role.ADMIN, "a b"))).code())
+        .isEqualTo(Code.INVALID);
   }
 
   @Test

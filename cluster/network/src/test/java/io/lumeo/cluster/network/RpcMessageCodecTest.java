@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
@@ -31,13 +31,17 @@ class RpcMessageCodecTest {
     var seen = new HashSet<Class<?>>();
     for (ClusterRequest<?> request : RecordSamples.of(ClusterRequest.class)) {
       seen.add(request.getClass());
-      assertSame(RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
+      assertSame(
+          RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
       for (var reply : RecordSamples.of(RpcMessageCodec.REPLIES.get(request.getClass()))) {
         assertSame(
-            RpcMessageCodec.reply(overTheWire(RpcMessageCodec.reply(1, (Record) reply, WireSchema.CURRENT)), request), reply);
+            RpcMessageCodec.reply(
+                overTheWire(RpcMessageCodec.reply(1, (Record) reply, WireSchema.CURRENT)), request),
+            reply);
       }
     }
-    assertThat(seen).containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(ClusterRequest.class));
+    assertThat(seen)
+        .containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(ClusterRequest.class));
   }
 
   @Test
@@ -47,7 +51,8 @@ class RpcMessageCodecTest {
             new DatanodeRequest.Write(1, 2, 3, 4, MemorySegment.ofArray(new int[] {5}), true),
             new DatanodeRequest.Flush(1, 2, 3),
             new DatanodeRequest.Read(1, 2, DatanodeRequest.CLOSED, 4, 5))) {
-      assertSame(RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
+      assertSame(
+          RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
     }
   }
 
@@ -57,7 +62,8 @@ class RpcMessageCodecTest {
         RpcMessageCodec.failure(
             1, new ClusterException(ClusterException.Code.NOT_LEADER, "not here", "m2:9000"));
     var failure =
-        ClusterException.of(catchThrowable(() -> RpcMessageCodec.reply(frame, new AdminRequest.ScanSpace())));
+        ClusterException.of(
+            catchThrowable(() -> RpcMessageCodec.reply(frame, new AdminRequest.ScanSpace())));
     assertThat(failure).hasMessage("not here");
     assertThat(failure.code()).isEqualTo(ClusterException.Code.NOT_LEADER);
     assertThat(failure.leader()).isEqualTo("m2:9000");
@@ -66,7 +72,9 @@ class RpcMessageCodecTest {
   @Test
   void aReplyOfAnotherKindIsRefused() {
     assertThatThrownBy(() ->
-            RpcMessageCodec.reply(RpcMessageCodec.reply(1, Ack.OK, WireSchema.CURRENT), new AdminRequest.GetStatus(false)))
+            RpcMessageCodec.reply(
+                RpcMessageCodec.reply(1, Ack.OK, WireSchema.CURRENT),
+                new AdminRequest.GetStatus(false)))
         .hasMessageContaining("does not match the request");
   }
 

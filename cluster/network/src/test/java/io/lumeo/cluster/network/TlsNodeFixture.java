@@ -49,14 +49,18 @@ final class TlsNodeFixture implements AutoCloseable {
     return network;
   }
 
-  TlsRpcServer listen(NodeCredentials credentials, int port, RpcHandler service) throws IOException {
+  TlsRpcServer listen(NodeCredentials credentials, int port, RpcHandler service)
+      throws IOException {
     return listen(credentials, port, service, SoftwareVersion.CURRENT);
   }
 
-  TlsRpcServer listen(NodeCredentials credentials, int port, RpcHandler service, SoftwareVersion software)
+  TlsRpcServer listen(
+      NodeCredentials credentials, int port, RpcHandler service, SoftwareVersion software)
       throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    var server = TlsRpcServer.listen(address, loop, credentials, service, TlsNodeFixture::echoLine, software);
+    var server =
+        TlsRpcServer.listen(
+            address, loop, credentials, service, TlsNodeFixture::echoLine, software);
     open.push(server);
     return server;
   }

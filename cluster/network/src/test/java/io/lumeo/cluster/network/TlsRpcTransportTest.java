@@ -8,18 +8,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.testing.RecordSamples;
@@ -158,13 +158,17 @@ class TlsRpcTransportTest {
       assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.ANONYMOUS, "x"), request))
           .as("%s", request)
           .isEqualTo(request instanceof JoinRequest.Join);
-      assertThat(Arrays.stream(Role.values())).anyMatch(role -> RpcAccessPolicy.mayServe(role, request));
+      assertThat(Arrays.stream(Role.values()))
+          .anyMatch(role -> RpcAccessPolicy.mayServe(role, request));
     }
     var beat = RecordSamples.of(MasterRequest.Heartbeat.class).getFirst();
-    assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.DATANODE, beat.status().node()), beat)).isTrue();
+    assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.DATANODE, beat.status().node()), beat))
+        .isTrue();
     assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.DATANODE, "another"), beat)).isFalse();
     var renew = RecordSamples.of(MasterRequest.RenewLeases.class).getFirst();
-    assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.GATEWAY, renew.status().node()), renew)).isTrue();
+    assertThat(
+            RpcAccessPolicy.maySend(new PeerIdentity(Role.GATEWAY, renew.status().node()), renew))
+        .isTrue();
     assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.GATEWAY, "another"), renew)).isFalse();
   }
 
@@ -180,7 +184,9 @@ class TlsRpcTransportTest {
             new FileRequest.ListProperties("s3/key/", "", 1),
             new FileRequest.ListProperties("s3/", "s3/bucket/", 1))) {
       assertThat(RpcAccessPolicy.maySend(gateway, request)).as("%s", request).isFalse();
-      assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.ADMIN, "a"), request)).as("%s", request).isTrue();
+      assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.ADMIN, "a"), request))
+          .as("%s", request)
+          .isTrue();
     }
     assertThat(
             List.<ClusterRequest<?>>of(
@@ -217,7 +223,8 @@ class TlsRpcTransportTest {
   void aDatanodeCannotPassForAMaster() throws IOException {
     var address = nodes.serve(Role.DATANODE, "d1", AGREES);
     var failure =
-        failureOf(gateway.call(address, new MasterRequest.ReleaseLease(new VolumeLease("v", 1)), HANG));
+        failureOf(
+            gateway.call(address, new MasterRequest.ReleaseLease(new VolumeLease("v", 1)), HANG));
     assertThat(failure).hasMessageContaining("a datanode listens there");
   }
 
@@ -230,7 +237,9 @@ class TlsRpcTransportTest {
 
       // One that trusts us, and shows a certificate of its own making.
       var own = nodes.enroll(Role.DATANODE, "d1");
-      var tls = FramedTlsConnection.tls(own.trustManager(), others.enroll(Role.MASTER, "m1").keyManager());
+      var tls =
+          FramedTlsConnection.tls(
+              own.trustManager(), others.enroll(Role.MASTER, "m1").keyManager());
       var address = TlsNodeFixture.address(nodes.listen(own, 0, AGREES));
       assertThatThrownBy(
               () -> {

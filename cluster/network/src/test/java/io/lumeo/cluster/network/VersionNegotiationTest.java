@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.InvalidJsonException;
@@ -64,7 +64,8 @@ class VersionNegotiationTest {
     assertThat(network.call(TlsNodeFixture.address(server), STATUS, HANG).join()).isEqualTo(ANSWER);
     var handshake = network.handshake(TlsNodeFixture.address(server), HANG).join();
     assertThat(handshake.software()).isEqualTo(next);
-    assertThat(network.handshake(TlsNodeFixture.address(serve(next)), HANG).join()).isNotEqualTo(handshake);
+    assertThat(network.handshake(TlsNodeFixture.address(serve(next)), HANG).join())
+        .isNotEqualTo(handshake);
 
     server.close();
     assertThat(failureOf(network.handshake(TlsNodeFixture.address(server), HANG)).code())
@@ -115,7 +116,8 @@ class VersionNegotiationTest {
 
   @Test
   void aVersionBeforeTheFirstIsRefused() throws IOException {
-    var address = TlsNodeFixture.address(serve(new SoftwareVersion("0.0", new ProtocolVersion(1, 0))));
+    var address =
+        TlsNodeFixture.address(serve(new SoftwareVersion("0.0", new ProtocolVersion(1, 0))));
     assertThat(failureOf(nodes.network(admin).call(address, STATUS, HANG)))
         .hasMessageContaining("are incompatible");
     assertThat(executed).isEmpty();
@@ -151,7 +153,8 @@ class VersionNegotiationTest {
       frame("1.1 1.0 0").write(socket.getOutputStream());
       RpcFrame.read(new DataInputStream(socket.getInputStream()), RpcHandshake.MAX_BYTES);
       RpcMessageCodec.request(1, STATUS).write(socket.getOutputStream());
-      return RpcFrame.read(new DataInputStream(socket.getInputStream()), FramedTlsConnection.MAX_FRAME_BYTES);
+      return RpcFrame.read(
+          new DataInputStream(socket.getInputStream()), FramedTlsConnection.MAX_FRAME_BYTES);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.UnknownValue;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +29,8 @@ final class WireFormat {
   static SortedSet<String> facts() throws IOException {
     var format = new WireFormat();
     for (var request : JsonRecordMapper.subtypes(ClusterRequest.class)) {
-      format.add("request", format.visit(request), format.visit(RpcMessageCodec.REPLIES.get(request)));
+      format.add(
+          "request", format.visit(request), format.visit(RpcMessageCodec.REPLIES.get(request)));
     }
     format.visit(RpcMessageCodec.Failure.class);
     format.visit(RpcFrame.Kind.class);
@@ -42,7 +43,9 @@ final class WireFormat {
       var bytes = new ByteArrayOutputStream();
       RpcMessageCodec.request(7, packed).write(bytes);
       format.add(
-          "frame", RpcMessageCodec.name(packed.getClass()), HexFormat.of().formatHex(bytes.toByteArray()));
+          "frame",
+          RpcMessageCodec.name(packed.getClass()),
+          HexFormat.of().formatHex(bytes.toByteArray()));
     }
     return format.facts;
   }
@@ -71,7 +74,11 @@ final class WireFormat {
     } else if (type.isEnum()) {
       var constants = type.getEnumConstants();
       for (int place = 0; place < constants.length; place++) {
-        add("constant", name, "%02d".formatted(place), JsonRecordMapper.enumName((Enum<?>) constants[place]));
+        add(
+            "constant",
+            name,
+            "%02d".formatted(place),
+            JsonRecordMapper.enumName((Enum<?>) constants[place]));
       }
     } else if (type.isRecord()) {
       add("record", name);

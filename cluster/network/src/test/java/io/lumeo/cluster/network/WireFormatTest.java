@@ -74,7 +74,8 @@ class WireFormatTest {
   }
 
   private static Path recording(ProtocolVersion version) {
-    return RepositoryPaths.path(Path.of("cluster/network/src/main/resources/io/lumeo/cluster/network"))
+    return RepositoryPaths.path(
+            Path.of("cluster/network/src/main/resources/io/lumeo/cluster/network"))
         .resolve("wire-%s.txt".formatted(version));
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.cluster.node;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RequestLog.Kind;
 import io.lumeo.cluster.protocol.RpcHandler;
@@ -36,7 +36,8 @@ record AuditLoggingService(
     if (change.isEmpty()) {
       return reply;
     }
-    var operation = request instanceof FileRequest.ApplyChange(_, var fileChange) ? fileChange : request;
+    var operation =
+        request instanceof FileRequest.ApplyChange(_, var fileChange) ? fileChange : request;
     return reply.whenComplete((_, failure) ->
         log.add(
             new RequestLog.Entry(
@@ -45,7 +46,9 @@ record AuditLoggingService(
                 "rpc",
                 JsonRecordMapper.typeName(operation.getClass()).orElseThrow(),
                 change.get().target(),
-                failure == null ? "done" : JsonRecordMapper.enumName(ClusterException.of(failure).code()),
+                failure == null
+                    ? "done"
+                    : JsonRecordMapper.enumName(ClusterException.of(failure).code()),
                 change.get().details())));
   }
 

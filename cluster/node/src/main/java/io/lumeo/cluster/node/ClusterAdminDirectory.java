@@ -95,7 +95,9 @@ public record ClusterAdminDirectory(Path path) {
   public String join(JoinToken token, String name, List<String> masters) throws IOException {
     requireAbsent(configuration());
     DirectoryLock.createPrivate(path);
-    var joined = ClusterJoinClient.join(token, new PeerIdentity(PeerIdentity.Role.ADMIN, name), masters, credentials());
+    var joined =
+        ClusterJoinClient.join(
+            token, new PeerIdentity(PeerIdentity.Role.ADMIN, name), masters, credentials());
     write(configuration(), configurationText());
     AdminClient.setMasters(credentials(), masters);
     return joined.clusterUuid();

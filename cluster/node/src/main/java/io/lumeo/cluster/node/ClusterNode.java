@@ -2,13 +2,13 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.NodeApiServer;
-import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.ClusterJoinClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.network.TlsRpcServer;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RpcHandler;
@@ -83,7 +83,8 @@ public final class ClusterNode implements Closeable {
     closer.<AutoCloseable>register(() -> {
       writer.shutdown();
       if (!writer.awaitTermination(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IOException("timed out writing the request log; check the disk that holds 'log_dir'");
+        throw new IOException(
+            "timed out writing the request log; check the disk that holds 'log_dir'");
       }
     });
     return writer;
@@ -134,7 +135,8 @@ public final class ClusterNode implements Closeable {
     var credentials = credentials();
     switch (configuration.role()) {
       case NodeConfiguration.MasterConfig role -> MasterBootstrap.start(this, credentials, role);
-      case NodeConfiguration.DatanodeConfig role -> DatanodeBootstrap.start(this, credentials, role);
+      case NodeConfiguration.DatanodeConfig role ->
+          DatanodeBootstrap.start(this, credentials, role);
       case NodeConfiguration.GatewayConfig role -> GatewayBootstrap.start(this, credentials, role);
     }
     LOG.log(
@@ -172,7 +174,7 @@ public final class ClusterNode implements Closeable {
               .of()
               .withInstruction(
                   ("set 'master_address' and a 'join_token' from '{command}', or create a"
-                      + " cluster with '%s'")
+                          + " cluster with '%s'")
                       .formatted(RemedyAction.CREATE_CLUSTER.of().command())));
     }
     ClusterJoinClient.join(
@@ -180,7 +182,10 @@ public final class ClusterNode implements Closeable {
         configuration.peer(),
         configuration.masters(),
         configuration.certificates());
-    LOG.log(Level.INFO, "{0} joined the cluster; its join token is no longer valid", configuration.id());
+    LOG.log(
+        Level.INFO,
+        "{0} joined the cluster; its join token is no longer valid",
+        configuration.id());
   }
 
   /// Returns the configuration currently in effect.

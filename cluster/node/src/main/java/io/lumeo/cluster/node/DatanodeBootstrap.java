@@ -40,7 +40,8 @@ final class DatanodeBootstrap implements NodeHealthReporter {
     loop.execute(recent::start);
   }
 
-  static void start(ClusterNode node, NodeCredentials credentials, NodeConfiguration.DatanodeConfig role)
+  static void start(
+      ClusterNode node, NodeCredentials credentials, NodeConfiguration.DatanodeConfig role)
       throws IOException {
     var configuration = node.configuration();
     var disks = new DatanodeDiskManager(node, credentials.clusterUuid(), role);
@@ -71,9 +72,11 @@ final class DatanodeBootstrap implements NodeHealthReporter {
         disk -> stats.monitor(disk.name(), () -> datanode.times(disk.name()));
     Consumer<Datanode.Disk> use =
         disk ->
-            loop.execute(() -> loop.onComplete(datanode.add(disk), _ -> monitor.accept(disk), loop::fatal));
+            loop.execute(
+                () -> loop.onComplete(datanode.add(disk), _ -> monitor.accept(disk), loop::fatal));
     var checked =
-        new DiskRollbackGuard(configuration, loop, network, disks.storesByName(), datanode, node.onFatal());
+        new DiskRollbackGuard(
+            configuration, loop, network, disks.storesByName(), datanode, node.onFatal());
     loop.execute(() -> {
       disks.working().forEach(monitor);
       datanode.start();
@@ -119,13 +122,11 @@ final class DatanodeBootstrap implements NodeHealthReporter {
         "Remaining copy-on-write extent operations on the disk.",
         "disk",
         ticks);
-    metrics.gauge(
-        "wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);
+    metrics.gauge("wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);
     measureCaches(metrics);
     var total = datanode.counters();
     metrics.gauge("chunk_count", "Extent replicas stored on this datanode.", total.replicas());
-    metrics.gauge(
-        "damaged_chunks", "Replicas with a checksum mismatch.", total.damagedReplicas());
+    metrics.gauge("damaged_chunks", "Replicas with a checksum mismatch.", total.damagedReplicas());
     metrics.counter("read_bytes", "Bytes read for gateways.", total.readBytes());
     metrics.counter("write_bytes", "Bytes written for gateways.", total.writtenBytes());
     metrics.counter("repair_bytes", "Bytes copied here from other datanodes.", total.syncedBytes());

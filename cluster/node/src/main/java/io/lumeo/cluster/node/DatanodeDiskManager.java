@@ -64,7 +64,8 @@ final class DatanodeDiskManager {
                 ? DatanodeStatus.DiskStatus.OUT_OF_SPACE
                 : "it cannot be opened: " + e.getMessage();
         failed.add(
-            new DatanodeStatus.DiskStatus(disk.name(), disk.performance(), disk.capacityBytes(), 0, reason));
+            new DatanodeStatus.DiskStatus(
+                disk.name(), disk.performance(), disk.capacityBytes(), 0, reason));
       }
     }
   }
@@ -87,13 +88,16 @@ final class DatanodeDiskManager {
   /// and the error lists them.
   ///
   /// @param onOpened receives each opened disk
-  synchronized DatanodeRoutes.DiskReloadResult reload(Consumer<Datanode.Disk> onOpened) throws IOException {
+  synchronized DatanodeRoutes.DiskReloadResult reload(Consumer<Datanode.Disk> onOpened)
+      throws IOException {
     if (closed) {
       throw new StorageException.Busy(
           "the datanode is stopping; new disks will be opened at its next start");
     }
     var running = node.configuration();
-    var wanted = ((DatanodeConfig) NodeConfiguration.read(running.file(), PeerIdentity.Role.DATANODE).role());
+    var wanted =
+        ((DatanodeConfig)
+            NodeConfiguration.read(running.file(), PeerIdentity.Role.DATANODE).role());
     var all = new ArrayList<>(role.disks());
     var fresh = new ArrayList<DiskConfig>();
     for (var disk : wanted.disks()) {
@@ -164,14 +168,15 @@ final class DatanodeDiskManager {
       if (!names(wanted).contains(disk.name())) {
         throw new StorageException.InvalidArgument(
             ("disk %s is missing under 'disks' and would be dropped at the next start; list"
-                + " it along with the new disks")
+                    + " it along with the new disks")
                 .formatted(disk.name()));
       }
     }
   }
 
   private Datanode.Disk open(DiskConfig disk, long cacheBytes) throws IOException {
-    var own = stores.register(DiskDirectoryOpener.openAndClaim(node.configuration(), cluster, disk));
+    var own =
+        stores.register(DiskDirectoryOpener.openAndClaim(node.configuration(), cluster, disk));
     storesByName.put(disk.name(), own);
     ExtentStore store = own;
     if (cacheBytes >= CachingExtentStore.MIN_BYTES) {

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.DataBackupReader;
 import io.lumeo.cluster.backup.BackupExtent;
+import io.lumeo.cluster.backup.DataBackupReader;
 import io.lumeo.cluster.backup.MetadataBackupImage;
 import io.lumeo.cluster.datanode.OfflineReplicaRestorer;
 import io.lumeo.cluster.network.NodeCredentials;
@@ -33,7 +33,7 @@ public final class DatanodeRestorer {
   /// @param all whether to restore the replicas of all datanodes
   /// @throws StorageException.Busy if the datanode is running
   /// @throws StorageException.InvalidArgument if the backup belongs to another cluster, or a disk
-  ///     to another datanode
+  ///   to another datanode
   public static Result run(
       DataBackupReader backup, NodeConfiguration node, boolean all, ProgressMonitor progress)
       throws IOException {
@@ -56,7 +56,10 @@ public final class DatanodeRestorer {
 
   /// Restores the given extents without checking the cluster.
   static Result restore(
-      DataBackupReader backup, NodeConfiguration node, List<BackupExtent> wanted, ProgressMonitor progress)
+      DataBackupReader backup,
+      NodeConfiguration node,
+      List<BackupExtent> wanted,
+      ProgressMonitor progress)
       throws IOException {
     try (var _ = DirectoryLock.acquire(node.dataDirectory())) {
       backup.verify(progress);
@@ -69,7 +72,10 @@ public final class DatanodeRestorer {
   }
 
   private static int fill(
-      DataBackupReader backup, List<BackupExtent> wanted, List<ExtentStore> stores, ProgressMonitor progress)
+      DataBackupReader backup,
+      List<BackupExtent> wanted,
+      List<ExtentStore> stores,
+      ProgressMonitor progress)
       throws IOException {
     var replicas = new OfflineReplicaRestorer(stores);
     int restored = 0;
@@ -107,14 +113,14 @@ public final class DatanodeRestorer {
   }
 
   /// A datanode without a certificate will join the cluster restored from this backup.
-  private static void requireSameCluster(NodeConfiguration node, MetadataBackupImage.BackupDescriptor backup)
-      throws IOException {
+  private static void requireSameCluster(
+      NodeConfiguration node, MetadataBackupImage.BackupDescriptor backup) throws IOException {
     if (NodeCredentials.exist(node.certificates())) {
       var own = NodeCredentials.load(node.certificates()).clusterUuid();
       if (!own.equals(backup.cluster())) {
         throw new StorageException.InvalidArgument(
             ("the backup belongs to cluster %s, but %s belongs to cluster %s; use a backup"
-                + " of that cluster")
+                    + " of that cluster")
                 .formatted(backup.cluster(), node.id(), own));
       }
     }
@@ -126,7 +132,10 @@ public final class DatanodeRestorer {
 
   /// Opens the disks that are not among `open` yet, and closes them again.
   private static int withStores(
-      NodeConfiguration node, List<NodeConfiguration.DiskConfig> disks, List<ExtentStore> open, StoreTask work)
+      NodeConfiguration node,
+      List<NodeConfiguration.DiskConfig> disks,
+      List<ExtentStore> open,
+      StoreTask work)
       throws IOException {
     if (open.size() == disks.size()) {
       return work.run(open);

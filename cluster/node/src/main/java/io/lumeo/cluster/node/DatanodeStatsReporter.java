@@ -1,10 +1,10 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.datanode.Datanode.DiskTimes;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/// A network decorator that adds [DatanodeStats] to a datanode's heartbeats. Confined to the event loop.
+/// A network decorator that adds [DatanodeStats] to a datanode's heartbeats. Confined to the event
+/// loop.
 final class DatanodeStatsReporter implements RpcTransport {
   /// A mean over fewer calls is not representative.
   private static final int MIN_SAMPLES = 200;
@@ -54,7 +55,9 @@ final class DatanodeStatsReporter implements RpcTransport {
     long sent = loop.nanos();
     var reply =
         network.call(
-            address, (ClusterRequest<R>) new MasterRequest.Heartbeat(beat.status(), stats()), timeout);
+            address,
+            (ClusterRequest<R>) new MasterRequest.Heartbeat(beat.status(), stats()),
+            timeout);
     // The sender reports failures.
     loop.onComplete(reply, _ -> recordRoundTrip(loop.nanos() - sent), _ -> {});
     return reply;

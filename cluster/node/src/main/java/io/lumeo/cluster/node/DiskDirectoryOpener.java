@@ -31,8 +31,8 @@ final class DiskDirectoryOpener {
   /// as garbage.
   ///
   /// @param cluster the cluster UUID
-  static RollbackDetectingStore openAndClaim(NodeConfiguration node, String cluster, DiskConfig disk)
-      throws IOException {
+  static RollbackDetectingStore openAndClaim(
+      NodeConfiguration node, String cluster, DiskConfig disk) throws IOException {
     checkOwnership(node, cluster, disk);
     var own = ownerMarker(node, cluster);
     var store = open(node, disk);
@@ -53,7 +53,8 @@ final class DiskDirectoryOpener {
 
   /// Rejects a store owned by another datanode, or by a cluster that this datanode never belonged
   /// to. Read-only.
-  static void checkOwnership(NodeConfiguration node, String cluster, DiskConfig disk) throws IOException {
+  static void checkOwnership(NodeConfiguration node, String cluster, DiskConfig disk)
+      throws IOException {
     if (!JournaledExtentStore.exists(disk.directory())) {
       return;
     }
@@ -67,8 +68,8 @@ final class DiskDirectoryOpener {
       if (name.startsWith(OWNER) && !own.contains(name)) {
         throw new StorageException.InvalidArgument(
             ("%s belongs to datanode %s and may hold the only replicas; mount it on that"
-                + " datanode, or delete only the file %s if this datanode replaces it in a"
-                + " restored cluster")
+                    + " datanode, or delete only the file %s if this datanode replaces it in a"
+                    + " restored cluster")
                 .formatted(
                     disk.directory(),
                     name.substring(OWNER.length()),
@@ -93,7 +94,8 @@ final class DiskDirectoryOpener {
     DirectoryLock.createPrivate(disk.directory());
     var counter = DiskRollbackCounter.check(node.dataDirectory(), disk.directory());
     var logged =
-        JournaledExtentStore.openOrQuarantine(disk.directory(), capacityBytes(disk), ExtentGeometry.STANDARD);
+        JournaledExtentStore.openOrQuarantine(
+            disk.directory(), capacityBytes(disk), ExtentGeometry.STANDARD);
     var store = new RollbackDetectingStore(logged, counter, System::nanoTime);
     try {
       if (!disk.directory().startsWith(node.dataDirectory()) && Files.notExists(inUseMarker)) {
@@ -112,19 +114,23 @@ final class DiskDirectoryOpener {
   /// @return the new location of the files
   static Path setAside(DiskConfig disk) throws IOException {
     var kept = JournaledExtentStore.quarantine(disk.directory());
-    JournaledExtentStore.openOrQuarantine(disk.directory(), capacityBytes(disk), ExtentGeometry.STANDARD).close();
+    JournaledExtentStore.openOrQuarantine(
+            disk.directory(), capacityBytes(disk), ExtentGeometry.STANDARD)
+        .close();
     return kept;
   }
 
   /// Checks that a directory can be added as a new disk. Read-only.
-  static void validateNewDisk(NodeConfiguration node, DiskConfig disk, List<DiskConfig> others) throws IOException {
+  static void validateNewDisk(NodeConfiguration node, DiskConfig disk, List<DiskConfig> others)
+      throws IOException {
     var directory = realPath(disk.directory());
     for (var other : others) {
       var taken = realPath(other.directory());
       if (directory.startsWith(taken) || taken.startsWith(directory)) {
         throw invalidDisk(
             disk,
-            "it overlaps the directory of disk %s; use a separate directory".formatted(other.name()));
+            "it overlaps the directory of disk %s; use a separate directory"
+                .formatted(other.name()));
       }
     }
     if (Files.exists(directory)) {
@@ -137,7 +143,7 @@ final class DiskDirectoryOpener {
         throw invalidDisk(
             disk,
             ("it shares a file system with disk %s, so free space would count twice; use a"
-                + " separate file system or set 'capacity'")
+                    + " separate file system or set 'capacity'")
                 .formatted(other.name()));
       }
     }
@@ -145,7 +151,8 @@ final class DiskDirectoryOpener {
 
   private static void requireEmpty(DiskConfig disk) throws IOException {
     if (!Files.isDirectory(disk.directory()) || !Files.isWritable(disk.directory())) {
-      throw invalidDisk(disk, "it is not a writable directory; change its owner to the datanode's user");
+      throw invalidDisk(
+          disk, "it is not a writable directory; change its owner to the datanode's user");
     }
     if (JournaledExtentStore.exists(disk.directory())) {
       throw invalidDisk(disk, "it holds the replicas of a datanode; use an empty directory");

@@ -92,12 +92,13 @@ final class DiskRollbackCounter implements Closeable {
   /// Reads the counter of a disk whose store is closed.
   ///
   /// @throws StorageException.Damaged if the store was rolled back. Nothing is changed, because the
-  ///     other datanodes may have been rolled back too
+  ///   other datanodes may have been rolled back too
   static DiskRollbackCounter check(Path dataDirectory, Path directory) throws IOException {
     if (isBehind(dataDirectory, directory)) {
       if (JournaledExtentStore.exists(directory)) {
         throw new StorageException.Damaged(
-            "%s was rolled back to an earlier state and may contain stale data".formatted(directory),
+            "%s was rolled back to an earlier state and may contain stale data"
+                .formatted(directory),
             RemedyAction.RESOLVE_DISKS
                 .of()
                 .withInstruction(
@@ -127,11 +128,13 @@ final class DiskRollbackCounter implements Closeable {
     }
   }
 
-  private static Optional<CounterValue> later(Path dataDirectory, Path directory) throws IOException {
+  private static Optional<CounterValue> later(Path dataDirectory, Path directory)
+      throws IOException {
     var own = CounterValue.read(directory.resolve(COUNTER_FILE)).orElse(null);
     return own == null
         ? Optional.empty()
-        : CounterValue.read(mirrorFile(dataDirectory, own)).filter(known -> known.value() > own.value());
+        : CounterValue.read(mirrorFile(dataDirectory, own))
+            .filter(known -> known.value() > own.value());
   }
 
   private static Path mirrorFile(Path dataDirectory, CounterValue of) {
@@ -196,7 +199,10 @@ final class DiskRollbackCounter implements Closeable {
     } catch (IOException e) {
       if (!failing) {
         LOG.log(
-            Level.WARNING, "cannot update the counter of {0}, so a rollback may go unnoticed: {1}", directory, e);
+            Level.WARNING,
+            "cannot update the counter of {0}, so a rollback may go unnoticed: {1}",
+            directory,
+            e);
       }
       failing = true;
     }

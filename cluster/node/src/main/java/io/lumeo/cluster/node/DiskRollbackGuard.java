@@ -2,18 +2,18 @@ package io.lumeo.cluster.node;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.files.FileChange;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A datanode service decorator that holds requests until the masters confirm that no disk was
-/// rolled back. The masters store each [DiskRollbackCounter], because a machine that is reverted as a whole
-/// cannot detect this itself. Confined to the event loop.
+/// rolled back. The masters store each [DiskRollbackCounter], because a machine that is reverted as
+/// a whole cannot detect this itself. Confined to the event loop.
 final class DiskRollbackGuard implements RpcHandler {
   private static final System.Logger LOG = System.getLogger(DiskRollbackGuard.class.getName());
 
@@ -102,7 +102,9 @@ final class DiskRollbackGuard implements RpcHandler {
       return List.of();
     }
     var effect = serving ? "a rollback would go unnoticed" : "requests are not served";
-    return List.of("no leader has confirmed that the disks are current, so %s: %s".formatted(effect, lastFailure));
+    return List.of(
+        "no leader has confirmed that the disks are current, so %s: %s"
+            .formatted(effect, lastFailure));
   }
 
   /// Masters being restored serve no requests until they have listed all replicas.
@@ -127,7 +129,7 @@ final class DiskRollbackGuard implements RpcHandler {
           new ClusterException(
               Code.UNREACHABLE,
               ("datanode %s is waiting for the masters to confirm that its disks are"
-                  + " current; check its connection to the leader")
+                      + " current; check its connection to the leader")
                   .formatted(node)));
       waiting.removeIf(CompletableFuture::isDone);
     }
@@ -136,7 +138,8 @@ final class DiskRollbackGuard implements RpcHandler {
   private void onRequestFailed(ClusterException error) {
 
     recordFailure(error);
-    loop.schedule(serving ? RollbackDetectingStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
+    loop.schedule(
+        serving ? RollbackDetectingStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
   }
 
   private void recordFailure(ClusterException error) {

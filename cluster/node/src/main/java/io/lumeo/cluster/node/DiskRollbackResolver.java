@@ -34,8 +34,10 @@ public final class DiskRollbackResolver {
     try (var _ = DirectoryLock.acquire(node.dataDirectory())) {
       for (var disk : ((NodeConfiguration.DatanodeConfig) node.role()).disks()) {
         if (DiskRollbackCounter.isBehind(node.dataDirectory(), disk.directory())) {
-          boolean aside = resolution == Resolution.SET_ASIDE && JournaledExtentStore.exists(disk.directory());
-          resolved.add(new ResolvedDisk(disk.name(), aside ? DiskDirectoryOpener.setAside(disk) : null));
+          boolean aside =
+              resolution == Resolution.SET_ASIDE && JournaledExtentStore.exists(disk.directory());
+          resolved.add(
+              new ResolvedDisk(disk.name(), aside ? DiskDirectoryOpener.setAside(disk) : null));
           DiskRollbackCounter.catchUp(node.dataDirectory(), disk.directory());
         }
       }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.FileTransferRoutes;
-import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.AsyncFileClient;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.GatewayNbdExports;
 import io.lumeo.cluster.network.CertificateRenewer;
@@ -32,7 +32,8 @@ final class GatewayBootstrap implements NodeHealthReporter {
     this.nbd = nbd;
   }
 
-  static void start(ClusterNode node, NodeCredentials credentials, NodeConfiguration.GatewayConfig role)
+  static void start(
+      ClusterNode node, NodeCredentials credentials, NodeConfiguration.GatewayConfig role)
       throws IOException {
     var configuration = node.configuration();
     var loop = node.openLoop();
@@ -65,7 +66,11 @@ final class GatewayBootstrap implements NodeHealthReporter {
     var nbd = serve(gateway, role);
     node.<AutoCloseable>register(nbd::closeForRestart);
     node.listen(
-        loop, credentials, gateway, new GatewayBootstrap(network, nbd), FileTransferRoutes.of(files));
+        loop,
+        credentials,
+        gateway,
+        new GatewayBootstrap(network, nbd),
+        FileTransferRoutes.of(files));
   }
 
   static String uri(Path socket, String volume) {

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -43,10 +43,12 @@ final class HeartbeatMonitor implements RpcTransport {
   public <R extends Record> CompletableFuture<R> call(
       String address, ClusterRequest<R> request, Duration timeout) {
     var reply = network.call(address, request, timeout);
-    if (request instanceof MasterRequest.Heartbeat || request instanceof MasterRequest.RenewLeases) {
+    if (request instanceof MasterRequest.Heartbeat
+        || request instanceof MasterRequest.RenewLeases) {
       // A datanode logs this itself.
       var level = request instanceof MasterRequest.RenewLeases ? Level.INFO : Level.DEBUG;
-      loop.onComplete(reply, it -> onResponse(address, it, level), failure -> onFailure(failure, level));
+      loop.onComplete(
+          reply, it -> onResponse(address, it, level), failure -> onFailure(failure, level));
     }
     return reply;
   }

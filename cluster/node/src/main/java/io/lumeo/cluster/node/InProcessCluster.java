@@ -43,7 +43,9 @@ public final class InProcessCluster implements Closeable {
   /// @throws IOException if it cannot be created or does not become ready
   public static InProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
-    var shape = new LocalCluster.ClusterTopology(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    var shape =
+        new LocalCluster.ClusterTopology(
+            masters, datanodes, gateways, LocalCluster.randomLoopback());
     return start(LocalCluster.create(new ClusterAdminDirectory(directory), shape));
   }
 
@@ -124,7 +126,8 @@ public final class InProcessCluster implements Closeable {
         ? JsonRecordMapper.with(
             node,
             "role",
-            JsonRecordMapper.with(master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
+            JsonRecordMapper.with(
+                master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
         : node;
   }
 

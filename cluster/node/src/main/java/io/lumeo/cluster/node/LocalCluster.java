@@ -31,8 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/// The layout of a single-machine cluster: a [ClusterAdminDirectory] with a configuration file and data
-/// directory per node. The nodes use simulated host names, `machine-1` and so on.
+/// The layout of a single-machine cluster: a [ClusterAdminDirectory] with a configuration file and
+/// data directory per node. The nodes use simulated host names, `machine-1` and so on.
 public final class LocalCluster {
   private static final List<PeerIdentity.Role> ROLES =
       List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY);
@@ -48,7 +48,8 @@ public final class LocalCluster {
   /// The node counts and addresses of a new cluster.
   ///
   /// @param address maps a node name to its IP address
-  public record ClusterTopology(int masters, int datanodes, int gateways, UnaryOperator<String> address) {
+  public record ClusterTopology(
+      int masters, int datanodes, int gateways, UnaryOperator<String> address) {
     /// With one address for all.
     public ClusterTopology(int masters, int datanodes, int gateways, String address) {
       this(masters, datanodes, gateways, _ -> address);
@@ -69,7 +70,8 @@ public final class LocalCluster {
   /// Creates a cluster on free ports, without starting it.
   ///
   /// @throws StorageException if the directory is in use, its path is too long or no port is free
-  public static LocalCluster create(ClusterAdminDirectory directory, ClusterTopology shape) throws IOException {
+  public static LocalCluster create(ClusterAdminDirectory directory, ClusterTopology shape)
+      throws IOException {
     directory.requireUnused();
     GatewayBootstrap.checkSocketPath(directory.path().resolve("gateway-1/nbd.sock"));
     DirectoryLock.createPrivate(directory.path());
@@ -196,8 +198,8 @@ public final class LocalCluster {
     return GatewayBootstrap.uri(socket, volume);
   }
 
-  /// Points the [directory's socket][ClusterAdminDirectory#nbdSocket] at this gateway, like a floating
-  /// IP address, so that clients reconnect to it.
+  /// Points the [directory's socket][ClusterAdminDirectory#nbdSocket] at this gateway, like a
+  /// floating IP address, so that clients reconnect to it.
   ///
   /// @throws IOException if the link cannot be replaced
   public void routeTo(String gateway) throws IOException {

@@ -2,11 +2,11 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.common.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +38,7 @@ public final class LocalDatanodeClient implements AutoCloseable {
   ///
   /// @param progress receives the number of bytes checked
   /// @throws ClusterException `UNREACHABLE` if the datanode is not running or the scrub is
-  ///     interrupted
+  ///   interrupted
   public ScrubProgress scrub(LongConsumer progress) throws IOException {
     var first = call(new DatanodeRequest.Scrub(ScrubAction.START));
     var last = first;
@@ -85,7 +85,8 @@ public final class LocalDatanodeClient implements AutoCloseable {
   private long damagedReplicas(long incarnation) throws IOException {
     long damaged = 0;
     for (long after = 0; ; ) {
-      var page = call(new DatanodeRequest.ListReplicas(incarnation, 0, after, PAGE_SIZE)).replicas();
+      var page =
+          call(new DatanodeRequest.ListReplicas(incarnation, 0, after, PAGE_SIZE)).replicas();
       damaged += page.stream().filter(replica -> replica.state() == ReplicaState.DAMAGED).count();
       if (page.size() < PAGE_SIZE) {
         return damaged;

@@ -1,20 +1,20 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.api.ChunkRoutes;
 import io.lumeo.cluster.api.BlockingClusterClient;
+import io.lumeo.cluster.api.ChunkRoutes;
 import io.lumeo.cluster.api.ClusterRoutes;
+import io.lumeo.cluster.api.DirectoryRuleRoutes;
 import io.lumeo.cluster.api.ErasureCodingRoutes;
 import io.lumeo.cluster.api.FileMetadataRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.RaftRoutes;
-import io.lumeo.cluster.api.DirectoryRuleRoutes;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.metadata.MetadataCommandCodec;
 import io.lumeo.cluster.network.CertificateAuthority;
-import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.CertificateRenewer;
+import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
@@ -50,7 +50,8 @@ final class MasterBootstrap implements NodeHealthReporter {
     this.machine = machine;
   }
 
-  static void start(ClusterNode node, NodeCredentials credentials, NodeConfiguration.MasterConfig role)
+  static void start(
+      ClusterNode node, NodeCredentials credentials, NodeConfiguration.MasterConfig role)
       throws IOException {
     var configuration = node.configuration();
     var ca = CertificateAuthority.load(configuration.certificates());
@@ -66,7 +67,8 @@ final class MasterBootstrap implements NodeHealthReporter {
             node.onFatal());
     var restore = new MasterRestorer(configuration, credentials);
     var backup = restore.begin(consensus());
-    var raft = new RaftLogOpener(configuration, settings, credentials, loop, network).open(consensus());
+    var raft =
+        new RaftLogOpener(configuration, settings, credentials, loop, network).open(consensus());
     var log = node.register(raft.log());
     var versions = new PeerVersionTracker(loop, network, log, node.onFatal());
     var own =
@@ -96,8 +98,7 @@ final class MasterBootstrap implements NodeHealthReporter {
     var logged =
         new AuditLoggingService(master, raft.state(), () -> log.leaderTerm() > 0, node.requests());
     var service =
-        new CertificateService(
-            loop, ca, credentials, master::redeemToken, versions.wrap(logged));
+        new CertificateService(loop, ca, credentials, master::redeemToken, versions.wrap(logged));
     var calls = new BlockingClusterClient(loop, network, configuration.endpoint());
     node.listen(
         loop,
@@ -159,7 +160,8 @@ final class MasterBootstrap implements NodeHealthReporter {
     var status = log.status();
     var stats = master.metrics();
     metrics.gauge("raft_term", "The current Raft term.", status.term());
-    metrics.gauge("raft_is_leader", "1 if this master is the leader.", log.leaderTerm() > 0 ? 1 : 0);
+    metrics.gauge(
+        "raft_is_leader", "1 if this master is the leader.", log.leaderTerm() > 0 ? 1 : 0);
     metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
     metrics.gauge(
         "raft_silent_members", "Masters that the leader cannot reach.", status.silent().size());
@@ -169,8 +171,7 @@ final class MasterBootstrap implements NodeHealthReporter {
         "Fraction of the file metadata memory limit in use; new files are rejected at 1.",
         stats.fileMemoryRatio());
     metrics.counter("api_requests", "Requests handled.", stats.requests());
-    metrics.gauge(
-        "api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());
+    metrics.gauge("api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());
     metrics.gauge(
         "heartbeat_failure_ratio",
         "Recent fraction of expected heartbeats that did not reach the leader.",
@@ -183,8 +184,7 @@ final class MasterBootstrap implements NodeHealthReporter {
   /// Only the leader exports these, so that stale values neither raise alerts nor count twice.
   private void collectClusterMetrics(NodeMetricsBuilder metrics) {
     var state = machine.state();
-    metrics.gauge(
-        "degraded_extents", "Under-replicated extents.", state.degradedExtents());
+    metrics.gauge("degraded_extents", "Under-replicated extents.", state.degradedExtents());
     metrics.gauge(
         "unavailable_extents",
         "Extents with no available replica.",

@@ -36,7 +36,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     if (!isNew && Files.notExists(directory().resolve(IN_PROGRESS_FILE))) {
       return Optional.empty();
     }
-    var saved = MetadataBackupImage.read(directory(), isNew ? MetadataBackupImage.STATE : IN_PROGRESS_FILE);
+    var saved =
+        MetadataBackupImage.read(directory(), isNew ? MetadataBackupImage.STATE : IN_PROGRESS_FILE);
     if (isNew) {
       bootstrapLog(consensus, saved.description());
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
@@ -56,7 +57,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
           loop.runBlocking(() -> Files.deleteIfExists(directory().resolve(IN_PROGRESS_FILE))),
           _ -> {},
           failure ->
-              LOG.log(Level.WARNING, "cannot delete the restored backup: {0}", failure.getMessage()));
+              LOG.log(
+                  Level.WARNING, "cannot delete the restored backup: {0}", failure.getMessage()));
     } else {
       LOG.log(
           Level.ERROR,
@@ -67,13 +69,14 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
   }
 
   /// After `lumeo cluster init` the directory names the first members already.
-  private void bootstrapLog(ConsensusProvider consensus, MetadataBackupImage.BackupDescriptor backup) throws IOException {
+  private void bootstrapLog(
+      ConsensusProvider consensus, MetadataBackupImage.BackupDescriptor backup) throws IOException {
     var raft = configuration.raftDirectory();
     Files.createDirectories(raft);
     if (hasLog(configuration)) {
       throw new StorageException.InvalidArgument(
           ("%s has both a backup to restore and existing state; move %s away on every"
-              + " master to restore, or delete %s")
+                  + " master to restore, or delete %s")
               .formatted(configuration.id(), raft, directory()));
     }
     if (!entries(raft).isEmpty()) {
@@ -82,14 +85,14 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     if (!isOfThisCluster(backup)) {
       throw new StorageException.InvalidArgument(
           ("the backup in %s belongs to cluster %s, but %s belongs to cluster %s; unpack a"
-              + " backup of that cluster")
+                  + " backup of that cluster")
               .formatted(
                   directory(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
     }
     if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
       throw new StorageException.InvalidArgument(
           ("%s was not a master when the backup was taken; delete %s so that it joins the"
-              + " others after the restore")
+                  + " others after the restore")
               .formatted(configuration.id(), directory()));
     }
     consensus.bootstrap(raft, backup.masters());

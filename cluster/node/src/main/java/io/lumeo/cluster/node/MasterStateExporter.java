@@ -25,7 +25,8 @@ public final class MasterStateExporter {
     try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
       var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
       var machine = new MasterStateMachine(ExtentGeometry.STANDARD);
-      var members = MasterBootstrap.consensus().readOffline(master.raftDirectory(), cluster, machine);
+      var members =
+          MasterBootstrap.consensus().readOffline(master.raftDirectory(), cluster, machine);
       if (machine.state().isEmpty()) {
         throw new StorageException.NotFound(
             "%s has not received the cluster's state; use another master, or a backup"
@@ -34,7 +35,8 @@ public final class MasterStateExporter {
       var self = master.member((NodeConfiguration.MasterConfig) master.role());
       var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
       return MetadataBackupImage.ofState(
-          new MetadataBackupImage.BackupDescriptor(cluster, now, singleMaster ? List.of(self) : members),
+          new MetadataBackupImage.BackupDescriptor(
+              cluster, now, singleMaster ? List.of(self) : members),
           machine.state());
     }
   }

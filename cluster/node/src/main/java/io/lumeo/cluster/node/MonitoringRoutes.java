@@ -26,7 +26,11 @@ final class MonitoringRoutes {
 
   /// The body of `/api/v1/health`.
   record NodeHealth(
-      String node, PeerIdentity.Role role, String cluster, boolean healthy, List<String> problems) {}
+      String node,
+      PeerIdentity.Role role,
+      String cluster,
+      boolean healthy,
+      List<String> problems) {}
 
   MonitoringRoutes(PeerIdentity node, String cluster, EventLoop loop, NodeHealthReporter report) {
     this.node = node;
@@ -37,7 +41,11 @@ final class MonitoringRoutes {
 
   List<ApiRoute> routes() {
     return List.of(
-        ApiRoute.of("GET", "/metrics", "Get this node's Prometheus metrics.", _ -> onLoop(this::metrics))
+        ApiRoute.of(
+                "GET",
+                "/metrics",
+                "Get this node's Prometheus metrics.",
+                _ -> onLoop(this::metrics))
             .produces(BodyType.other(PROMETHEUS))
             .permitAll(),
         ApiRoute.of(
@@ -56,7 +64,8 @@ final class MonitoringRoutes {
   }
 
   private ApiResponse health(List<String> problems) {
-    return SnakeCaseJson.response(new NodeHealth(node.id(), node.role(), cluster, problems.isEmpty(), problems))
+    return SnakeCaseJson.response(
+            new NodeHealth(node.id(), node.role(), cluster, problems.isEmpty(), problems))
         .withStatus(problems.isEmpty() ? 200 : 503);
   }
 

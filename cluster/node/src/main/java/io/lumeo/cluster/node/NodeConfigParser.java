@@ -37,7 +37,8 @@ final class NodeConfigParser {
   private final Set<String> known = new TreeSet<>();
   private final List<String> missing = new ArrayList<>();
 
-  private NodeConfigParser(Path file, @Nullable Object tree, String description) throws StorageException {
+  private NodeConfigParser(Path file, @Nullable Object tree, String description)
+      throws StorageException {
     if (!(tree instanceof Map<?, ?> map)) {
       throw new StorageException.InvalidArgument(
           "%s: %s must be a mapping of keys to values".formatted(file, description));

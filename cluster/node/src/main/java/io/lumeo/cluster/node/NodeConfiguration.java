@@ -2,9 +2,9 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -52,7 +52,7 @@ public record NodeConfiguration(
   /// The settings of a master.
   ///
   /// @param firstElectionTimeout applies right after startup; the file sets one value for both
-  ///     timeouts
+  ///   timeouts
   public record MasterConfig(
       int raftPort, Duration electionTimeout, Duration firstElectionTimeout, long maxLogBytes)
       implements RoleConfig {}
@@ -118,7 +118,8 @@ public record NodeConfiguration(
               case MASTER -> master(keys, port);
               case DATANODE -> datanode(keys, data);
               case GATEWAY -> gateway(keys, data);
-              case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is not a node role");
+              case ADMIN, ANONYMOUS ->
+                  throw new IllegalArgumentException(role + " is not a node role");
             },
             keys.ipAddresses("api_trusted_addresses"));
     keys.finish();
@@ -174,7 +175,9 @@ public record NodeConfiguration(
   }
 
   private static int defaultPort(PeerIdentity.Role role) {
-    return role == PeerIdentity.Role.MASTER ? 9000 : role == PeerIdentity.Role.DATANODE ? 10_001 : 10_101;
+    return role == PeerIdentity.Role.MASTER
+        ? 9000
+        : role == PeerIdentity.Role.DATANODE ? 10_001 : 10_101;
   }
 
   /// The heartbeat interval is at most a third of the suspect timeout, so that one late heartbeat
@@ -207,7 +210,8 @@ public record NodeConfiguration(
     long cacheBytes = keys.size("read_cache_size", 0, 0);
     if (cacheBytes > MAX_CACHE_BYTES) {
       throw keys.invalid(
-          "read_cache_size", "must be at most 16G; the kernel page cache uses the remaining memory");
+          "read_cache_size",
+          "must be at most 16G; the kernel page cache uses the remaining memory");
     }
     var disks = new ArrayList<DiskConfig>();
     for (var disk : keys.sections("disks")) {
@@ -218,7 +222,8 @@ public record NodeConfiguration(
         throw disk.invalid("name", "and 'path' must be unique for each disk");
       }
       disks.add(
-          new DiskConfig(name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
+          new DiskConfig(
+              name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
       disk.finish();
     }
     if (disks.isEmpty()) {

@@ -15,10 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a [ClusterNode] and restarts it after recoverable failures. Ratis cannot continue after a failed
-/// log write, and every node needs some free space to start, so a node that fails on a full disk is
-/// closed and restarted once space is available. A datanode with [rolled-back disks][DiskRollbackGuard]
-/// is restarted without them. Any other failure is fatal.
+/// Runs a [ClusterNode] and restarts it after recoverable failures. Ratis cannot continue after a
+/// failed log write, and every node needs some free space to start, so a node that fails on a full
+/// disk is closed and restarted once space is available. A datanode with [rolled-back
+/// disks][DiskRollbackGuard] is restarted without them. Any other failure is fatal.
 ///
 /// Thread-safe.
 public final class NodeSupervisor implements Closeable {
@@ -44,7 +44,8 @@ public final class NodeSupervisor implements Closeable {
     this.onFatal = onFatal;
   }
 
-  /// Starts a node like [ClusterNode#start]. If the disk is full, it returns and starts the node later.
+  /// Starts a node like [ClusterNode#start]. If the disk is full, it returns and starts the node
+  /// later.
   ///
   /// @throws IOException if the node fails to start for another reason
   public static NodeSupervisor start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
@@ -118,7 +119,9 @@ public final class NodeSupervisor implements Closeable {
   }
 
   private void scheduleRetry() {
-    var _ = restarts.schedule(this::startIfSpaceAvailable, POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+    var _ =
+        restarts.schedule(
+            this::startIfSpaceAvailable, POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private synchronized void startIfSpaceAvailable() {

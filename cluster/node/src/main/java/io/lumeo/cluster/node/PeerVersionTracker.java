@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.network.TlsRpcTransport;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -46,7 +46,8 @@ final class PeerVersionTracker {
   private record NodeAddress(String address, boolean up) {}
 
   /// @param onFatal called if the leader runs an incompatible version
-  PeerVersionTracker(EventLoop loop, TlsRpcTransport network, ReplicatedLog log, Consumer<Throwable> onFatal) {
+  PeerVersionTracker(
+      EventLoop loop, TlsRpcTransport network, ReplicatedLog log, Consumer<Throwable> onFatal) {
     this.loop = loop;
     this.network = network;
     this.log = log;
@@ -153,7 +154,8 @@ final class PeerVersionTracker {
       nodes.put(member.node(), new NodeAddress(member.address(), !silent.contains(member.node())));
     }
     for (var datanode : status.datanodes()) {
-      nodes.put(datanode.status().node(), new NodeAddress(datanode.status().address(), datanode.up()));
+      nodes.put(
+          datanode.status().node(), new NodeAddress(datanode.status().address(), datanode.up()));
     }
     for (var gateway : status.gateways()) {
       nodes.put(gateway.node(), new NodeAddress(gateway.address(), gateway.up()));

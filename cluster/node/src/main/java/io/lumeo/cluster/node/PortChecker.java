@@ -31,7 +31,7 @@ public final class PortChecker {
     if (reason.isPresent()) {
       throw new StorageException.Busy(
           ("%s cannot listen on %s:%d: %s; free the port, or check 'address' and '%s' in"
-              + " its configuration")
+                  + " its configuration")
               .formatted(node.id(), node.listen(), port, reason.get(), key));
     }
   }

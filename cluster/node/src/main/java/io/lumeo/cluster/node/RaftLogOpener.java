@@ -84,7 +84,10 @@ record RaftLogOpener(
         Files.createSymbolicLink(link, directory.relativize(snapshots.toAbsolutePath()));
       }
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "cannot link " + link + " to the snapshot directory; continuing without the link", e);
+      LOG.log(
+          Level.WARNING,
+          "cannot link " + link + " to the snapshot directory; continuing without the link",
+          e);
     }
   }
 
@@ -107,7 +110,8 @@ record RaftLogOpener(
     while (true) {
       try {
         CompletableFuture.completedFuture(removal)
-            .thenComposeAsync(request -> masters.call(request, REQUEST_TIMEOUT, REQUEST_TIMEOUT), loop)
+            .thenComposeAsync(
+                request -> masters.call(request, REQUEST_TIMEOUT, REQUEST_TIMEOUT), loop)
             .join();
         return;
       } catch (CompletionException e) {
@@ -121,10 +125,11 @@ record RaftLogOpener(
   private StorageException recoveryFailed(StorageException damage, String reason) {
     return new StorageException.Damaged(
         ("%s, and %s cannot recover its state from other masters: %s; restart it when they"
-            + " have a quorum")
+                + " have a quorum")
             .formatted(damage.getMessage(), configuration.id(), reason),
         RemedyAction.EXPLAIN_MASTER_EXPORT
             .of()
-            .withInstruction("if most masters have lost their state, recover from a remaining one: {command}"));
+            .withInstruction(
+                "if most masters have lost their state, recover from a remaining one: {command}"));
   }
 }

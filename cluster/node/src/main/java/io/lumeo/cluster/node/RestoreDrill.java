@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.DataBackupReader;
 import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.DataBackupReader;
 import io.lumeo.cluster.backup.MetadataBackupImage;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +47,8 @@ public final class RestoreDrill {
   private final AtomicReference<@Nullable Throwable> fatal = new AtomicReference<>();
   private long stepNanos = System.nanoTime();
 
-  private RestoreDrill(DataBackupReader backup, Path directory, Consumer<DrillStep> steps, ProgressMonitor progress)
+  private RestoreDrill(
+      DataBackupReader backup, Path directory, Consumer<DrillStep> steps, ProgressMonitor progress)
       throws IOException {
     this.backup = backup;
     this.steps = steps;
@@ -64,8 +65,9 @@ public final class RestoreDrill {
   /// @param scratch a directory with enough free space for one replica of all data
   /// @param steps receives each completed step
   /// @throws StorageException.Damaged if the backup is damaged or the restored cluster differs from
-  ///     it
-  public static void run(DataBackupReader backup, Path scratch, Consumer<DrillStep> steps, ProgressMonitor progress)
+  ///   it
+  public static void run(
+      DataBackupReader backup, Path scratch, Consumer<DrillStep> steps, ProgressMonitor progress)
       throws IOException {
     var directory = Files.createTempDirectory(scratch, "drill");
     try (var _ = (Closeable) () -> BackupDirectories.delete(directory)) {
@@ -97,7 +99,7 @@ public final class RestoreDrill {
           int count = checks.readVolumes(requireNonNull(layout.nbdSockets().get("gateway-1")));
           completeStep(
               ("compared the extent tables of %d volumes and snapshots, and read from each"
-                  + " over NBD")
+                      + " over NBD")
                   .formatted(count));
         }
       }
@@ -110,8 +112,10 @@ public final class RestoreDrill {
     var node = layout.node(DATANODE);
     var role = (NodeConfiguration.DatanodeConfig) node.role();
     var disk = role.disks().getFirst();
-    var enlarged = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
-    return JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(enlarged)));
+    var enlarged =
+        JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
+    return JsonRecordMapper.with(
+        node, "role", JsonRecordMapper.with(role, "disks", List.of(enlarged)));
   }
 
   private RestoreReport restoreMaster(AdminClient admin) throws IOException {

@@ -26,9 +26,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Compares the cluster of a [RestoreDrill] with its backup. Each check throws [StorageException.Damaged]
-/// at the first difference.
-record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminClient admin, ProgressMonitor progress) {
+/// Compares the cluster of a [RestoreDrill] with its backup. Each check throws
+/// [StorageException.Damaged] at the first difference.
+record RestoreDrillVerifier(
+    DataBackupReader backup, ClusterState saved, AdminClient admin, ProgressMonitor progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE_SIZE = 1000;
 
@@ -39,7 +40,8 @@ record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminCl
     for (var extent : extents) {
       progress.report("compare the extents", done++, extents.size());
       var request =
-          new DatanodeRequest.GetAllocation(extent.pid(), extent.generation(), DatanodeRequest.CLOSED);
+          new DatanodeRequest.GetAllocation(
+              extent.pid(), extent.generation(), DatanodeRequest.CLOSED);
       var surplus = admin.call(address, request, TIMEOUT).toBitSet();
       backup.readAll(
           extent,
@@ -58,7 +60,8 @@ record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminCl
 
   /// A segment that an earlier restore holds is still held.
   void checkRestoreReport(RestoreReport report) throws StorageException {
-    var differing = report.volumes().stream().filter(it -> !FileSegment.isHidden(it.name())).toList();
+    var differing =
+        report.volumes().stream().filter(it -> !FileSegment.isHidden(it.name())).toList();
     require(differing.isEmpty(), "volumes differ from the metadata: " + differing);
     require(report.missingFiles().isEmpty(), "files are missing: " + report.missingFiles());
     require(report.orphans().isEmpty(), "orphan extents: " + report.orphans());
@@ -97,7 +100,8 @@ record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminCl
       compareTable(volume, slots);
       if (!volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags())) {
         try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.uuid())) {
-          require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has a different size");
+          require(
+              device.sizeBytes() == volume.sizeBytes(), volume.name() + " has a different size");
           compareFirstExtent(volume, slots, device);
         }
       }
@@ -107,7 +111,8 @@ record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminCl
 
   private void compareTable(VolumeInfo volume, List<ExtentSlot> slots) throws IOException {
     for (int first = 0; first < slots.size(); first += PAGE_SIZE) {
-      var page = admin.call(new AdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE)).extents();
+      var page =
+          admin.call(new AdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE)).extents();
       require(
           pids(page.stream().map(AdminRequest.ExtentInfo::slot))
               .equals(pids(slots.stream().skip(first).limit(PAGE_SIZE))),
@@ -147,7 +152,7 @@ record RestoreDrillVerifier(DataBackupReader backup, ClusterState saved, AdminCl
     if (!condition) {
       throw new StorageException.Damaged(
           ("the cluster restored from %s failed verification: %s; take a new backup and"
-              + " repeat the drill")
+                  + " repeat the drill")
               .formatted(backup.location(), message));
     }
   }

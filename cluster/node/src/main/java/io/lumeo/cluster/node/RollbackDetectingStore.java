@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
-/// An extent store that increments its [DiskRollbackCounter] on open, on close, and every few seconds while
-/// it is being flushed. Thread-safe.
+/// An extent store that increments its [DiskRollbackCounter] on open, on close, and every few
+/// seconds while it is being flushed. Thread-safe.
 final class RollbackDetectingStore implements ExtentStore {
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -28,7 +28,8 @@ final class RollbackDetectingStore implements ExtentStore {
   private boolean closed;
 
   /// Closes the store and the counter when it is closed.
-  RollbackDetectingStore(JournaledExtentStore store, DiskRollbackCounter counter, LongSupplier nanos) {
+  RollbackDetectingStore(
+      JournaledExtentStore store, DiskRollbackCounter counter, LongSupplier nanos) {
     this.store = store;
     this.counter = counter;
     this.nanos = nanos;

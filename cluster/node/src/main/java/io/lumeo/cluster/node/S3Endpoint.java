@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 /// @param domain the lowercase base domain for virtual-hosted buckets; null for path style only
 /// @param certificates null for plain HTTP, which is allowed only on loopback
 public record S3Endpoint(
-    InetSocketAddress address, @Nullable String domain, @Nullable TlsCertificateFiles certificates) {
+    InetSocketAddress address,
+    @Nullable String domain,
+    @Nullable TlsCertificateFiles certificates) {
   static Optional<S3Endpoint> read(NodeConfigParser keys) throws StorageException {
     var address = keys.socketAddress("s3_address");
     var chain = keys.path("s3_certificate");
     var key = keys.path("s3_key");
     if (chain.isPresent() != key.isPresent() || (chain.isPresent() && address.isEmpty())) {
-      throw keys.invalid("s3_certificate", "and 's3_key' must be set together and require 's3_address'");
+      throw keys.invalid(
+          "s3_certificate", "and 's3_key' must be set together and require 's3_address'");
     }
     if (chain.isEmpty() && address.filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
       throw keys.invalid(

@@ -11,11 +11,11 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.TestTimeouts;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
@@ -49,7 +49,8 @@ class ClusterFileStoreTest {
   @BeforeAll
   static void start() throws IOException {
     var own = new ClusterAdminDirectory(directory);
-    LocalCluster.create(own, new LocalCluster.ClusterTopology(1, 3, 1, LocalCluster.randomLoopback()));
+    LocalCluster.create(
+        own, new LocalCluster.ClusterTopology(1, 3, 1, LocalCluster.randomLoopback()));
     for (var name : List.of("master-1", "gateway-1")) {
       var file = directory.resolve("configs/" + name + ".json");
       var trust = "{\"api_trusted_addresses\": [\"127.0.0.1\"],";

@@ -9,8 +9,8 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
@@ -95,7 +95,13 @@ class ClusterNodeTest {
       var token = token(admin, PeerIdentity.Role.DATANODE);
 
       cluster.start(joining(first, PeerIdentity.Role.DATANODE, "d", 20_001, token));
-      cluster.start(joining(first, PeerIdentity.Role.MASTER, "m", 20_002, token(admin, PeerIdentity.Role.MASTER)));
+      cluster.start(
+          joining(
+              first,
+              PeerIdentity.Role.MASTER,
+              "m",
+              20_002,
+              token(admin, PeerIdentity.Role.MASTER)));
 
       await()
           .atMost(TestTimeouts.HANG)
@@ -123,8 +129,8 @@ class ClusterNodeTest {
           .untilAsserted(() -> {
             long before = settledIndex(master);
 
-            assertThatThrownBy(
-                    () -> cluster.start(joining(master, PeerIdentity.Role.GATEWAY, "g", 20_001, guess)))
+            assertThatThrownBy(() ->
+                    cluster.start(joining(master, PeerIdentity.Role.GATEWAY, "g", 20_001, guess)))
                 .hasMessageContaining("is unknown");
 
             assertThat(appliedIndex(master)).isEqualTo(before);
@@ -142,7 +148,8 @@ class ClusterNodeTest {
       await()
           .atMost(TestTimeouts.HANG)
           .until(() -> {
-            long before = patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex();
+            long before =
+                patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex();
             return patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex()
                 == before;
           });
@@ -177,20 +184,28 @@ class ClusterNodeTest {
   @Test
   void nodeReportsStartupErrorsAndIsUnhealthyWithoutMasters() throws IOException {
     var shape = new LocalCluster.ClusterTopology(1, 0, 1, LocalCluster.randomLoopback());
-    var gateway = LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("gateway-1");
+    var gateway =
+        LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("gateway-1");
 
     try (var _ = ClusterNode.start(gateway, _ -> {})) {
-      assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader acknowledges");
-      assertThatThrownBy(() -> ClusterNode.start(gateway, _ -> {})).hasMessageContaining("is in use");
+      assertThat(get(gateway, "/api/v1/health"))
+          .startsWith("503")
+          .contains("no leader acknowledges");
+      assertThatThrownBy(() -> ClusterNode.start(gateway, _ -> {}))
+          .hasMessageContaining("is in use");
       assertThatThrownBy(() ->
               ClusterNode.start(
-                  JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+                  JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")),
+                  _ -> {}))
           .hasMessageContaining("cannot listen on");
     }
-    assertThatThrownBy(() -> ClusterNode.start(JsonRecordMapper.with(gateway, "id", "other"), _ -> {}))
+    assertThatThrownBy(
+            () -> ClusterNode.start(JsonRecordMapper.with(gateway, "id", "other"), _ -> {}))
         .hasMessageContaining("belongs to the gateway gateway-1");
     assertThatThrownBy(() ->
-            ClusterNode.start(JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+            ClusterNode.start(
+                JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")),
+                _ -> {}))
         .hasMessageContaining("has no certificate yet");
     assertThatThrownBy(() -> LocalCluster.create(new ClusterAdminDirectory(directory), shape))
         .isInstanceOf(StorageException.AlreadyExists.class);
@@ -199,7 +214,8 @@ class ClusterNodeTest {
   @Test
   void theMountPointOfADiskThatIsNotMountedIsNotFilled() throws IOException {
     var shape = new LocalCluster.ClusterTopology(1, 1, 0, LocalCluster.randomLoopback());
-    var disk = new NodeConfiguration.DiskConfig("d", directory.resolve("mount-point"), 1 << 30, false);
+    var disk =
+        new NodeConfiguration.DiskConfig("d", directory.resolve("mount-point"), 1 << 30, false);
     var datanode =
         JsonRecordMapper.with(
             LocalCluster.create(new ClusterAdminDirectory(directory), shape).node("datanode-1"),
@@ -210,7 +226,8 @@ class ClusterNodeTest {
     Files.move(disk.directory(), directory.resolve("unmounted"));
     Files.createDirectory(disk.directory());
 
-    assertThatThrownBy(() -> ClusterNode.start(datanode, _ -> {})).hasMessageContaining("mount the disk");
+    assertThatThrownBy(() -> ClusterNode.start(datanode, _ -> {}))
+        .hasMessageContaining("mount the disk");
     assertThat(disk.directory()).isEmptyDirectory();
   }
 

@@ -3,11 +3,11 @@ package io.lumeo.cluster.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode.DiskTimes;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.time.Duration;
@@ -47,7 +47,8 @@ class DatanodeStatsReporterTest {
     }
 
     assertThat(told.getFirst()).isEqualTo(new DatanodeStats("d", true, "", 0, 0, 0, 0));
-    assertThat(told.getLast()).isEqualTo(new DatanodeStats("d", true, "slow", 30_000, 1000, 2000, 25_000));
+    assertThat(told.getLast())
+        .isEqualTo(new DatanodeStats("d", true, "slow", 30_000, 1000, 2000, 25_000));
   }
 
   /// Answers after 25 ms, and every other time after a pause.

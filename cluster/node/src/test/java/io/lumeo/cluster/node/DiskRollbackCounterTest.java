@@ -61,8 +61,7 @@ class DiskRollbackCounterTest {
   }
 
   @Test
-  void mastersDetectARolledBackMachine()
-      throws IOException {
+  void mastersDetectARolledBackMachine() throws IOException {
     var masters = new HashMap<Long, Long>();
     try (var store = open()) {
       assertThat(store.compare(masters)).isTrue();

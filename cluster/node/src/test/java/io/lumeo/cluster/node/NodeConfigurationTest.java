@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodeConfigurationTest {
   @TempDir Path directory;
 
-  private NodeConfiguration read(String name, PeerIdentity.Role role, String text) throws IOException {
+  private NodeConfiguration read(String name, PeerIdentity.Role role, String text)
+      throws IOException {
     return NodeConfiguration.read(Files.writeString(directory.resolve(name), text), role);
   }
 
@@ -66,7 +67,10 @@ class NodeConfigurationTest {
 
     assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
     assertThat(datanode.timings().heartbeat()).hasSeconds(1);
-    assertThat(datanode.warnings()).singleElement().asString().contains("may lose the last seconds");
+    assertThat(datanode.warnings())
+        .singleElement()
+        .asString()
+        .contains("may lose the last seconds");
     var disks =
         List.of(
             new NodeConfiguration.DiskConfig("big", Path.of("/disks/big"), 4L << 40, false),

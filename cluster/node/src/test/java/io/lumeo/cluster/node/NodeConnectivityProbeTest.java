@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.NodeConnectivityProbe;
+import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -36,7 +36,11 @@ class NodeConnectivityProbeTest {
     try (var _ = ClusterNode.start(node, _ -> {})) {
       assertThat(examine(probe, "datanode-2", node.endpoint()))
           .contains("datanode-1 responds at its address; check the address");
-      assertThat(examine(new NodeConnectivityProbe(uuid, nextWeek, TestTimeouts.HANG), node.id(), node.endpoint()))
+      assertThat(
+              examine(
+                  new NodeConnectivityProbe(uuid, nextWeek, TestTimeouts.HANG),
+                  node.id(),
+                  node.endpoint()))
           .contains("check the clock");
       assertThat(
               examine(
@@ -74,7 +78,8 @@ class NodeConnectivityProbeTest {
     }
   }
 
-  private static void awaitReason(NodeConnectivityProbe probe, NodeConfiguration node, String pattern) {
+  private static void awaitReason(
+      NodeConnectivityProbe probe, NodeConfiguration node, String pattern) {
     await()
         .atMost(TestTimeouts.HANG)
         .untilAsserted(

@@ -59,7 +59,8 @@ class NodeSupervisorIT {
   /// Uses space in the log, whether or not the state machine accepts it.
   private static AdminRequest.Submit bulky() {
     var change =
-        new ClusterVolumeChange.Update("none", null, List.of("x".repeat(20_000)), List.of(), null, null);
+        new ClusterVolumeChange.Update(
+            "none", null, List.of("x".repeat(20_000)), List.of(), null, null);
     return new AdminRequest.Submit(UUID.randomUUID().toString(), change);
   }
 

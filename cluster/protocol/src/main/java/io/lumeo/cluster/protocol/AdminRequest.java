@@ -2,9 +2,9 @@ package io.lumeo.cluster.protocol;
 
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
-import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,8 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
 
   /// A consistent list of volumes and snapshots.
   ///
-  /// @param sequence the number of [ClusterVolumeChange]s applied so far; nothing else increments it
+  /// @param sequence the number of [ClusterVolumeChange]s applied so far; nothing else increments
+  ///   it
   record VolumePage(List<VolumeInfo> volumes, long sequence, boolean stale) {}
 
   /// Lists a page of a volume's extents.
@@ -59,7 +60,7 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
   ///
   /// @param pids at most [#MAX_PIDS]
   /// @param discard whether the extents read as zeroes from now on; otherwise I/O to them fails
-  ///     until a replica returns
+  ///   until a replica returns
   record Salvage(String volume, List<Long> pids, boolean discard) implements AdminRequest<Ack> {
     public static final int MAX_PIDS = 1000;
   }
@@ -85,7 +86,8 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
   record ExplainSpace(String volume) implements AdminRequest<VolumeSpaceBreakdown> {}
 
   /// Estimates the effect of a change on space usage. Fails if a [Submit] of the change would.
-  record PreviewChange(ClusterVolumeChange change) implements AdminRequest<VolumeSpaceBreakdown.SpaceEffect> {}
+  record PreviewChange(ClusterVolumeChange change)
+      implements AdminRequest<VolumeSpaceBreakdown.SpaceEffect> {}
 
   record GetStatus(boolean stale) implements AdminRequest<ClusterStatus> {}
 
@@ -95,7 +97,7 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
   /// Selects the space accounting profile.
   ///
   /// @param replay false for the strict profile; the replay profile exists only to demonstrate the
-  ///     errors that the strict one prevents
+  ///   errors that the strict one prevents
   record SetSpaceProfile(boolean replay) implements AdminRequest<Ack> {}
 
   /// Forwards a [DatanodeRequest.Scrub] to a datanode.
@@ -127,8 +129,8 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
   /// Lists the peers that have joined or were revoked. Any node may send this. The leader does not
   /// confirm its leadership, because a stale reply is merely incomplete.
   ///
-  /// @param knownRevocations the [EnrolledPeer#digest] of the last list that the sender received, or
-  ///     -1; if it still matches, the reply lists no peers
+  /// @param knownRevocations the [EnrolledPeer#digest] of the last list that the sender received,
+  ///   or -1; if it still matches, the reply lists no peers
   record ListEnrolledPeers(long knownRevocations) implements AdminRequest<EnrolledPeerList> {}
 
   /// The reply to [Revoke] and [ListEnrolledPeers].
@@ -149,7 +151,7 @@ public sealed interface AdminRequest<R extends Record> extends ClusterRequest<R>
   /// the leader has changed since then, or after a few minutes.
   ///
   /// @param freeze whether to also freeze all volumes at that point: their extents are closed and
-  ///     become immutable, and none is deleted until a [HoldBackup] releases them
+  ///   become immutable, and none is deleted until a [HoldBackup] releases them
   record Backup(String id, boolean freeze, long offset) implements BackupRequest<BackupPart> {}
 
   record BackupPart(long totalBytes, MemorySegment bytes) {}

@@ -85,7 +85,8 @@ public final class ClusterException extends IOException implements ProblemSource
       case StorageException.Damaged _ -> new ClusterException(Code.DAMAGED, message);
       case StorageException.NotFound _ -> new ClusterException(Code.NOT_FOUND, message);
       case IOException _ -> new ClusterException(Code.FAILED, message);
-      default -> throw new IllegalStateException("request failed with an unexpected exception", cause);
+      default ->
+          throw new IllegalStateException("request failed with an unexpected exception", cause);
     };
   }
 

@@ -6,9 +6,9 @@ import java.time.Duration;
 ///
 /// @param heartbeat how often a datanode or gateway reports to the leader
 /// @param suspect the time without a heartbeat after which a datanode is probed, directly and
-///     through a peer
+///   through a peer
 /// @param down the time without a response after which a datanode that failed the probes is
-///     declared down
+///   declared down
 /// @param lease how long a gateway may read, measured from when it sent the renewal
 /// @param replica how long a gateway waits for a replica that lags behind the others
 /// @param scan how often the masters run the space scan and garbage collection

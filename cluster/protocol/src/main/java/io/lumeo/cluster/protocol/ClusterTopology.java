@@ -32,7 +32,7 @@ public record ClusterTopology(Map<String, Set<String>> hostsByZone) {
     if (hostCount() < fragments(code)) {
       return Optional.of(
           ("%d+%d needs %d machines, but the cluster has %d; files stay replicated until"
-              + " you add more")
+                  + " you add more")
               .formatted(code.data(), code.parity(), fragments(code), hostCount()));
     }
     return zoneShortage(code).map(Problem::message);
@@ -41,12 +41,15 @@ public record ClusterTopology(Map<String, Set<String>> hostsByZone) {
   /// Returns a problem for [ClusterStatus#problems] if there are too few zones. A single-zone
   /// cluster is not expected to survive a zone failure, so it gets no permanent warning.
   public Optional<Problem> problem(RedundancyPolicy.ErasureCoding code) {
-    return hostsByZone.size() < 2 || hostCount() < fragments(code) ? Optional.empty() : zoneShortage(code);
+    return hostsByZone.size() < 2 || hostCount() < fragments(code)
+        ? Optional.empty()
+        : zoneShortage(code);
   }
 
   /// A stripe survives the loss of a zone that holds no more fragments than it has parity.
   private Optional<Problem> zoneShortage(RedundancyPolicy.ErasureCoding code) {
-    int safe = hostsByZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
+    int safe =
+        hostsByZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
     if (safe >= fragments(code)) {
       return Optional.empty();
     }

@@ -57,14 +57,15 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// Reads data and verifies its checksums.
   ///
   /// @param sequence the sequence number that the live session of `generation` must have reached;
-  ///     or [#CLOSED], which requires a complete replica of at least this generation
+  ///   or [#CLOSED], which requires a complete replica of at least this generation
   record Read(long pid, long generation, long sequence, long offset, int lengthBytes)
       implements DatanodeRequest<DataReply> {}
 
   record DataReply(MemorySegment bytes) {}
 
   /// Returns the blocks that hold data. Has the same preconditions as a [Read].
-  record GetAllocation(long pid, long generation, long sequence) implements DatanodeRequest<BlockBitmap> {}
+  record GetAllocation(long pid, long generation, long sequence)
+      implements DatanodeRequest<BlockBitmap> {}
 
   /// Returns the blocks that may differ between two closed extents, both complete on this datanode.
   record DiffExtents(long pid, long generation, long otherPid, long otherGeneration)
@@ -95,7 +96,10 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///
   /// @param changed the blocks that changed after `since`; null if unknown
   record ChangedBlocksReply(
-      ChangeCursor cursor, BlockBitmap mapped, @Nullable BlockBitmap changed, @Nullable ReplicaLabel label) {}
+      ChangeCursor cursor,
+      BlockBitmap mapped,
+      @Nullable BlockBitmap changed,
+      @Nullable ReplicaLabel label) {}
 
   /// A position in the change history of one replica.
   record ChangeCursor(long log, long tick) {}
@@ -115,7 +119,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// The new generation of one replica.
   ///
   /// @param base the replica must be complete and of at least this generation; 0 for an extent that
-  ///     was never opened, which is created if absent
+  ///   was never opened, which is created if absent
   /// @param origin if `base` is 0, the parent of the new extent, or 0 for an empty extent
   /// @param originGeneration the local parent must be complete and of at least this generation
   record PrepareEntry(
@@ -161,8 +165,8 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///
   /// @param failure null on success
   /// @param position the last position of the previous session; null after a restart, a resync that
-  ///     changed the replica, or a `REPLAY` session without a flush. Replicas at equal positions
-  ///     have equal content.
+  ///   changed the replica, or a `REPLAY` session without a flush. Replicas at equal positions have
+  ///   equal content.
   record PrepareResult(
       long pid, ClusterException.@Nullable Code failure, @Nullable SessionPosition position) {}
 
@@ -175,12 +179,12 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   ///
   /// @param generation sources must be complete and of at least this generation
   /// @param origin if the replica is absent but this extent is present, the replica starts as its
-  ///     child
+  ///   child
   /// @param sources addresses. With `RECONCILE`, each block comes from the first source that can
-  ///     read it, and the receiver may be a source; with `FINAL`, the sources are identical and may
-  ///     be read concurrently
+  ///   read it, and the receiver may be a source; with `FINAL`, the sources are identical and may
+  ///   be read concurrently
   /// @param bytesPerSecond the limit shared by all throttled resyncs of this datanode, or 0 for
-  ///     none
+  ///   none
   record Resync(
       long pid,
       long commandIndex,
@@ -244,7 +248,7 @@ public sealed interface DatanodeRequest<R extends Record> extends ClusterRequest
   /// all present replicas; otherwise removed replicas are included as `ABSENT`.
   ///
   /// @param incarnation the incarnation that the version belongs to; fails with `STALE` if it
-  ///     differs or the version is too old
+  ///   differs or the version is too old
   record ListReplicas(long incarnation, long sinceVersion, long afterPid, int limit)
       implements DatanodeRequest<ReplicaReportPage> {}
 

@@ -5,7 +5,7 @@ package io.lumeo.cluster.protocol;
 ///
 /// @param blockBytes the unit of thin allocation and of resync
 /// @param extentBlocks the blocks per extent; an extent is the unit of placement, replication and
-///     repair
+///   repair
 public record ExtentGeometry(int blockBytes, int extentBlocks) {
   /// Extents of 256 MiB in blocks of 256 KiB.
   public static final ExtentGeometry STANDARD = new ExtentGeometry(256 << 10, 1024);

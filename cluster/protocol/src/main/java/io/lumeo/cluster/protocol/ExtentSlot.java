@@ -8,4 +8,5 @@ import java.util.List;
 /// @param generation 0 if the extent was never opened and so reads as zeroes
 /// @param shared whether other volumes may reference the extent, so that a write creates a child
 /// @param current the up-to-date replicas; empty if all are lost
-public record ExtentSlot(int index, long pid, long generation, boolean shared, List<ReplicaLocation> current) {}
+public record ExtentSlot(
+    int index, long pid, long generation, boolean shared, List<ReplicaLocation> current) {}

@@ -5,12 +5,12 @@ import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileTotals;
-import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.time.Instant;
 import java.util.List;
@@ -71,7 +71,8 @@ public sealed interface FileRequest<R extends Record> extends ClusterRequest<R> 
   record PropertyValue(@Nullable String value) {}
 
   /// Lists a page of the properties whose keys begin with `prefix`, starting at key `from`.
-  record ListProperties(String prefix, String from, int limit) implements FileRequest<PropertyPage> {}
+  record ListProperties(String prefix, String from, int limit)
+      implements FileRequest<PropertyPage> {}
 
   /// The reply to a [ListProperties].
   ///
@@ -110,7 +111,8 @@ public sealed interface FileRequest<R extends Record> extends ClusterRequest<R> 
 
   /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
   /// volume.
-  record AllocateSegment(RedundancyPolicy redundancy, List<Long> avoid) implements FileRequest<SegmentAssignment> {}
+  record AllocateSegment(RedundancyPolicy redundancy, List<Long> avoid)
+      implements FileRequest<SegmentAssignment> {}
 
   /// The id of a segment, or 0 for none.
   record SegmentAssignment(long segment) {}

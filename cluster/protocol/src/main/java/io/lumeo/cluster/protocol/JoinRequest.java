@@ -10,7 +10,7 @@ public sealed interface JoinRequest extends ClusterRequest<JoinRequest.Certifica
   /// Requests a new certificate for the sender.
   ///
   /// @param revocations the revocation count in its current certificate; see
-  ///     [io.lumeo.cluster.protocol.status.EnrolledPeer]
+  ///   [io.lumeo.cluster.protocol.status.EnrolledPeer]
   record RenewCertificate(String publicKey, int revocations) implements JoinRequest {}
 
   /// A newly issued certificate.

@@ -69,7 +69,11 @@ public final class MasterClient {
     private final long deadlineNanos;
     private final CompletableFuture<R> result = new CompletableFuture<>();
 
-    RetryingCall(ClusterRequest<R> request, @Nullable Duration hedgeDelay, Duration attemptTimeout, Duration timeout) {
+    RetryingCall(
+        ClusterRequest<R> request,
+        @Nullable Duration hedgeDelay,
+        Duration attemptTimeout,
+        Duration timeout) {
       this.request = request;
       this.hedgeDelay = hedgeDelay;
       this.attemptTimeout = attemptTimeout;

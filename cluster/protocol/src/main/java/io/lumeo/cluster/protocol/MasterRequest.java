@@ -1,7 +1,7 @@
 package io.lumeo.cluster.protocol;
 
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///
   /// @param masters the masters' addresses
   /// @param reservedBytes the space reserved on the datanode for thick extents, written or not;
-  ///     null if unknown
+  ///   null if unknown
   record HeartbeatReply(List<String> masters, @Nullable Long reservedBytes) {
     public HeartbeatReply(List<String> masters) {
       this(masters, null);
@@ -29,14 +29,15 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
 
   /// A gateway's heartbeat, which renews its leases. A master renews them only if it has confirmed
   /// its leadership after the request arrived.
-  record RenewLeases(GatewayStatus status, List<VolumeLease> leases) implements MasterRequest<RenewLeasesReply> {}
+  record RenewLeases(GatewayStatus status, List<VolumeLease> leases)
+      implements MasterRequest<RenewLeasesReply> {}
 
   /// The status that a gateway reports.
   ///
   /// @param incarnation changes with every restart
   /// @param uri the URI for clients, with `{name}` in place of the volume name. Empty for a gateway
-  ///     embedded in a CLI command, which is not listed in the status and does not listen on
-  ///     `address`
+  ///   embedded in a CLI command, which is not listed in the status and does not listen on
+  ///   `address`
   record GatewayStatus(String node, String address, String host, long incarnation, String uri) {}
 
   /// The reply to a renewal.
@@ -60,9 +61,9 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///
   /// @param volume a name or uuid
   /// @param attachment an increasing number that distinguishes a retry from a later attachment by
-  ///     the same process
+  ///   the same process
   /// @param resumeEpoch 0, or the first epoch of an attachment whose lease has expired. Fails with
-  ///     `LEASE_LOST` if the volume has since been attached or rolled back.
+  ///   `LEASE_LOST` if the volume has since been attached or rolled back.
   record AcquireLease(GatewayStatus gateway, String volume, long attachment, long resumeEpoch)
       implements MasterRequest<VolumeAttachment> {
     /// Creates a request for a new attachment.
@@ -71,7 +72,8 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
     }
   }
 
-  record VolumeAttachment(VolumeLease lease, String name, long sizeBytes, boolean readOnly, boolean pinned) {}
+  record VolumeAttachment(
+      VolumeLease lease, String name, long sizeBytes, boolean readOnly, boolean pinned) {}
 
   /// Releases a lease. Extents that are still open are recovered.
   record ReleaseLease(VolumeLease lease) implements MasterRequest<Ack> {}
@@ -89,7 +91,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// gateway resends its unflushed changes.
   ///
   /// @param seenGeneration the slot's latest generation known to the gateway. If the extent is open
-  ///     in a later one, the request is a retry and returns that generation.
+  ///   in a later one, the request is a retry and returns that generation.
   record OpenSlot(VolumeLease lease, int slot, long seenGeneration, List<String> failed)
       implements MasterRequest<ExtentSlot> {}
 
@@ -104,7 +106,8 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
 
   /// Closes extents that every current replica has flushed. Extents that have since changed
   /// generation are skipped. The gateway no longer writes in these generations.
-  record CloseExtents(VolumeLease lease, List<ExtentGeneration> extents) implements MasterRequest<Ack> {}
+  record CloseExtents(VolumeLease lease, List<ExtentGeneration> extents)
+      implements MasterRequest<Ack> {}
 
   record ExtentGeneration(long pid, long generation) {}
 }

@@ -22,13 +22,13 @@ public record ProtocolVersion(int major, int minor) implements Comparable<Protoc
     if (major != other.major || older.isBefore(FIRST)) {
       return Optional.of(
           ("protocols %s and %s are incompatible and use different data formats; migrate"
-              + " the volumes to a cluster that runs %s")
+                  + " the volumes to a cluster that runs %s")
               .formatted(older, newer, newer));
     }
     if (newer.minor - older.minor > 1) {
       return Optional.of(
           ("protocols %s and %s are incompatible; upgrade to %s first, or stop all nodes"
-              + " and restart them with %s")
+                  + " and restart them with %s")
               .formatted(older, newer, new ProtocolVersion(major, older.minor + 1), newer));
     }
     return Optional.empty();

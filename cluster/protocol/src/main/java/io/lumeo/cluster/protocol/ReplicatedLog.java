@@ -44,7 +44,7 @@ public interface ReplicatedLog {
   /// One master's view of the Raft group.
   ///
   /// @param leader the presumed leader, or null. It is cleared before this master votes in a later
-  ///     term
+  ///   term
   /// @param silent the members that have not responded to the leader recently; empty on a follower
   record RaftStatus(
       String self,

@@ -17,7 +17,7 @@ public interface RequestLog {
   /// A completed request. Contains no secrets.
   ///
   /// @param who the kind and name of the verified certificate or key; null for an unauthenticated
-  ///     client
+  ///   client
   /// @param via `s3`, `rest`, or `rpc` for the cluster protocol
   /// @param result the HTTP status; for `rpc`, `done` or the error code
   /// @param details values that `JsonRecordMapper` can map

@@ -10,7 +10,8 @@ import java.util.Objects;
 /// @param release for example `0.1.0`
 public record SoftwareVersion(String release, ProtocolVersion protocol) {
   /// The version of this build.
-  public static final SoftwareVersion CURRENT = new SoftwareVersion(readRelease(), ProtocolVersion.CURRENT);
+  public static final SoftwareVersion CURRENT =
+      new SoftwareVersion(readRelease(), ProtocolVersion.CURRENT);
 
   /// Formats the version like `0.1.0 (protocol 1.1)`.
   @Override
@@ -19,7 +20,8 @@ public record SoftwareVersion(String release, ProtocolVersion protocol) {
   }
 
   private static String readRelease() {
-    try (var text = Objects.requireNonNull(SoftwareVersion.class.getResourceAsStream("release.txt"))) {
+    try (var text =
+        Objects.requireNonNull(SoftwareVersion.class.getResourceAsStream("release.txt"))) {
       return new String(text.readAllBytes(), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

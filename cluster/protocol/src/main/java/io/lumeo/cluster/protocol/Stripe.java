@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// @param blocks the number of blocks in the original extent
 /// @param fragments the data fragments followed by the parity fragments; each is an extent
 /// @param original the replicated extent while it is being encoded; null afterwards
-public record Stripe(int data, int blocks, List<ExtentSlot> fragments, @Nullable ExtentSlot original) {
+public record Stripe(
+    int data, int blocks, List<ExtentSlot> fragments, @Nullable ExtentSlot original) {
   /// The maximum number of fragments per stripe.
   public static final int MAX_FRAGMENTS = 32;
 
@@ -36,7 +37,8 @@ public record Stripe(int data, int blocks, List<ExtentSlot> fragments, @Nullable
   public Stripe withoutFragment(int fragment) {
     var others = new ArrayList<>(fragments);
     var old = fragments.get(fragment);
-    others.set(fragment, new ExtentSlot(fragment, old.pid(), old.generation(), old.shared(), List.of()));
+    others.set(
+        fragment, new ExtentSlot(fragment, old.pid(), old.generation(), old.shared(), List.of()));
     return new Stripe(data, blocks, others, original);
   }
 

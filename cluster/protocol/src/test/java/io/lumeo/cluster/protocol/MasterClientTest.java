@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class MasterClientTest {
-  private static final ClusterRequest<Ack> REQUEST = new MasterRequest.ReleaseLease(new VolumeLease("v", 1));
+  private static final ClusterRequest<Ack> REQUEST =
+      new MasterRequest.ReleaseLease(new VolumeLease("v", 1));
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final ManualEventLoop loop = new ManualEventLoop();

@@ -22,6 +22,7 @@ class StripeTest {
   }
 
   private static ExtentSlot fragment(int index) {
-    return new ExtentSlot(index, index, 1, false, List.of(new ReplicaLocation("a", "a", "a", false)));
+    return new ExtentSlot(
+        index, index, 1, false, List.of(new ReplicaLocation("a", "a", "a", false)));
   }
 }

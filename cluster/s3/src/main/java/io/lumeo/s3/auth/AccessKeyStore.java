@@ -8,8 +8,8 @@ import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.UserRole;
 import io.lumeo.http.SecretGenerator;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.s3.BucketManager;
 import java.io.IOException;
@@ -63,7 +63,8 @@ public final class AccessKeyStore {
   /// @param validFor null for no expiry
   /// @throws StorageException.AlreadyExists if the name is in use
   /// @throws StorageException.InvalidArgument if the name or a limit is invalid
-  public IssuedAccessKey create(String name, UserRole role, List<String> limits, @Nullable Duration validFor)
+  public IssuedAccessKey create(
+      String name, UserRole role, List<String> limits, @Nullable Duration validFor)
       throws IOException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
@@ -76,7 +77,8 @@ public final class AccessKeyStore {
     }
     if (all().stream().anyMatch(key -> key.name().equals(name))) {
       throw new StorageException.AlreadyExists(
-          "key '%s' already exists; choose another name or revoke the existing key".formatted(name));
+          "key '%s' already exists; choose another name or revoke the existing key"
+              .formatted(name));
     }
     var id = ID_PREFIX + SecretGenerator.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
     var now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
@@ -89,7 +91,8 @@ public final class AccessKeyStore {
             now,
             validFor == null ? null : now.plus(validFor));
     var issued = new IssuedAccessKey(key, SecretGenerator.next().substring(0, SECRET_DIGITS));
-    files.setProperty(S3PropertyKeys.KEY + id, null, Json.writeString(JsonRecordMapper.toTree(issued)));
+    files.setProperty(
+        S3PropertyKeys.KEY + id, null, Json.writeString(JsonRecordMapper.toTree(issued)));
     return issued;
   }
 
@@ -167,7 +170,9 @@ public final class AccessKeyStore {
   /// @throws IOException if the key cannot be read from the masters
   public Optional<IssuedAccessKey> findValid(String id) throws IOException {
     var stored =
-        ID.matcher(id).matches() ? files.property(S3PropertyKeys.KEY + id) : Optional.<String>empty();
+        ID.matcher(id).matches()
+            ? files.property(S3PropertyKeys.KEY + id)
+            : Optional.<String>empty();
     if (stored.isEmpty() || isSuspended(stored.get())) {
       return Optional.empty();
     }
@@ -202,9 +207,11 @@ public final class AccessKeyStore {
   /// The parser's own message might quote the secret.
   private static IssuedAccessKey parse(String text) throws IOException {
     try {
-      return JsonRecordMapper.fromStoredTree(Json.read(text.getBytes(UTF_8)), IssuedAccessKey.class);
+      return JsonRecordMapper.fromStoredTree(
+          Json.read(text.getBytes(UTF_8)), IssuedAccessKey.class);
     } catch (InvalidJsonException _) {
-      throw new IOException("this version of Lumeo cannot parse an access key stored on the masters");
+      throw new IOException(
+          "this version of Lumeo cannot parse an access key stored on the masters");
     }
   }
 }

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.HttpDate;
-import io.lumeo.s3.S3Request;
 import io.lumeo.s3.S3Exception;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.S3Request;
 import io.lumeo.s3.checksum.ChecksumAlgorithm;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +45,8 @@ public final class AwsSignatureV4 {
   private final List<String> signedHeaders;
   private final String value;
 
-  private AwsSignatureV4(S3Request request, boolean presigned, Map<String, String> fields, Instant time)
+  private AwsSignatureV4(
+      S3Request request, boolean presigned, Map<String, String> fields, Instant time)
       throws S3Exception {
     this.request = request;
     this.presigned = presigned;
@@ -78,13 +79,16 @@ public final class AwsSignatureV4 {
       return parseQuery(request, now);
     }
     if (header.isEmpty() && algorithm.isEmpty() && request.parameter("Signature").isEmpty()) {
-      throw Code.ACCESS_DENIED.exception("the request is not signed; anonymous access is not supported");
+      throw Code.ACCESS_DENIED.exception(
+          "the request is not signed; anonymous access is not supported");
     }
     throw Code.INVALID_REQUEST.exception(
-        "the request must have exactly one Signature Version 4 signature (%s)".formatted(ALGORITHM));
+        "the request must have exactly one Signature Version 4 signature (%s)"
+            .formatted(ALGORITHM));
   }
 
-  private static AwsSignatureV4 parseHeader(S3Request request, String text, Instant now) throws S3Exception {
+  private static AwsSignatureV4 parseHeader(S3Request request, String text, Instant now)
+      throws S3Exception {
     var fields = new HashMap<String, String>();
     for (var field : text.split(",", -1)) {
       var parts = field.strip().split("=", 2);
@@ -94,7 +98,10 @@ public final class AwsSignatureV4 {
     var time =
         stamp.isPresent()
             ? time(stamp.get())
-            : request.header("date").flatMap(HttpDate::parse).orElseThrow(AwsSignatureV4::missingDate);
+            : request
+                .header("date")
+                .flatMap(HttpDate::parse)
+                .orElseThrow(AwsSignatureV4::missingDate);
     if (Duration.between(time, now).abs().compareTo(MAX_SKEW) > 0) {
       throw Code.REQUEST_TIME_TOO_SKEWED.exception(
           "request time %s is too far from gateway time %s; synchronize the clocks"
@@ -114,7 +121,8 @@ public final class AwsSignatureV4 {
     var time = time(request.parameter("X-Amz-Date").orElse(""));
     var seconds = request.parameter("X-Amz-Expires").orElse("");
     if (!seconds.matches("\\d{1,9}") || Long.parseLong(seconds) > MAX_VALIDITY.toSeconds()) {
-      throw Code.ACCESS_DENIED.exception("X-Amz-Expires must be a number of seconds, at most one week");
+      throw Code.ACCESS_DENIED.exception(
+          "X-Amz-Expires must be a number of seconds, at most one week");
     }
     if (now.isBefore(time.minus(MAX_SKEW))
         || !now.isBefore(time.plusSeconds(Long.parseLong(seconds)))) {
@@ -152,7 +160,8 @@ public final class AwsSignatureV4 {
       }
     }
     var chain = new ChunkSignatureVerifier(secret, TIME.format(time), scope);
-    chain.verifyRequest(ChecksumAlgorithm.SHA256.compute(canonicalRequest().getBytes(UTF_8)), value);
+    chain.verifyRequest(
+        ChecksumAlgorithm.SHA256.compute(canonicalRequest().getBytes(UTF_8)), value);
     return chain;
   }
 
@@ -160,8 +169,8 @@ public final class AwsSignatureV4 {
     var parameters = new TreeMap<String, String>();
     request
         .query()
-        .forEach(
-            (name, text) -> parameters.put(PercentEncoding.encode(name), PercentEncoding.encode(text)));
+        .forEach((name, text) ->
+            parameters.put(PercentEncoding.encode(name), PercentEncoding.encode(text)));
     if (presigned) {
       parameters.remove("X-Amz-Signature");
     }

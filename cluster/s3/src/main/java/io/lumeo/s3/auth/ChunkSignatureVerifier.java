@@ -12,7 +12,8 @@ import java.util.HexFormat;
 /// covers the previous one, so chunks cannot be dropped, repeated or reordered. Not thread-safe.
 public final class ChunkSignatureVerifier {
   private static final HexFormat HEX = HexFormat.of();
-  private static final String EMPTY_HASH = HEX.formatHex(ChecksumAlgorithm.SHA256.compute(new byte[0]));
+  private static final String EMPTY_HASH =
+      HEX.formatHex(ChecksumAlgorithm.SHA256.compute(new byte[0]));
 
   private final SigningKey key;
   private final String time;
@@ -34,8 +35,7 @@ public final class ChunkSignatureVerifier {
   ///
   /// @throws S3Exception if it does not match
   public void verifyChunk(byte[] sha256, String claimed) throws S3Exception {
-    verify(
-        "-PAYLOAD", String.join("\n", previous, EMPTY_HASH, HEX.formatHex(sha256)), claimed);
+    verify("-PAYLOAD", String.join("\n", previous, EMPTY_HASH, HEX.formatHex(sha256)), claimed);
   }
 
   /// Verifies the signature of the trailer.

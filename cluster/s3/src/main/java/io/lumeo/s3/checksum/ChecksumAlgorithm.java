@@ -66,7 +66,8 @@ public enum ChecksumAlgorithm {
         .filter(each -> each.name().equalsIgnoreCase(name))
         .findFirst()
         .orElseThrow(() ->
-            Code.INVALID_REQUEST.exception("the checksum algorithm must be one of " + Arrays.toString(values())));
+            Code.INVALID_REQUEST.exception(
+                "the checksum algorithm must be one of " + Arrays.toString(values())));
   }
 
   public String header() {

@@ -11,7 +11,7 @@ import java.util.Optional;
 /// The checksum settings of a multipart upload. Every part has a checksum of this algorithm.
 ///
 /// @param fullObject whether the object checksum covers all bytes; otherwise it is *composite*,
-///     computed over the part checksums
+///   computed over the part checksums
 public record MultipartChecksum(ChecksumAlgorithm algorithm, boolean fullObject) {
   private static final String ALGORITHM = "x-amz-checksum-algorithm";
   private static final String FULL = "FULL_OBJECT";
@@ -26,7 +26,8 @@ public record MultipartChecksum(ChecksumAlgorithm algorithm, boolean fullObject)
     }
     var algorithm = ChecksumAlgorithm.parse(name);
     var type = fields.get(ChecksumAlgorithm.TYPE_HEADER);
-    boolean fullObject = type == null ? algorithm == ChecksumAlgorithm.CRC64NVME : type.equals(FULL);
+    boolean fullObject =
+        type == null ? algorithm == ChecksumAlgorithm.CRC64NVME : type.equals(FULL);
     if (fullObject && algorithm.polynomial().isEmpty()) {
       throw Code.INVALID_REQUEST.exception("only CRC algorithms support checksum type " + FULL);
     }
@@ -34,7 +35,11 @@ public record MultipartChecksum(ChecksumAlgorithm algorithm, boolean fullObject)
   }
 
   public Map<String, String> fields() {
-    return Map.of(ALGORITHM, algorithm.name(), ChecksumAlgorithm.TYPE_HEADER, fullObject ? FULL : "COMPOSITE");
+    return Map.of(
+        ALGORITHM,
+        algorithm.name(),
+        ChecksumAlgorithm.TYPE_HEADER,
+        fullObject ? FULL : "COMPOSITE");
   }
 
   /// Computes the object checksum from the part checksums.
@@ -44,7 +49,8 @@ public record MultipartChecksum(ChecksumAlgorithm algorithm, boolean fullObject)
       var polynomial = algorithm.polynomial().orElseThrow();
       var crc = digest.digest();
       for (var part : parts) {
-        crc = polynomial.combine(crc, Base64.getDecoder().decode(part.checksum()), part.sizeBytes());
+        crc =
+            polynomial.combine(crc, Base64.getDecoder().decode(part.checksum()), part.sizeBytes());
       }
       return new ChecksumAlgorithm.ChecksumValue(algorithm, crc);
     }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.lumeo.http.PercentEncoding;
-import io.lumeo.s3.VerifyingPayloadStream;
-import io.lumeo.s3.S3Request;
 import io.lumeo.s3.S3Exception;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.S3Request;
+import io.lumeo.s3.VerifyingPayloadStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -172,11 +172,13 @@ public class AwsSignatureV4Test {
   private static S3Request request(
       String method, String path, String query, Map<String, String> headers, String body)
       throws IOException {
-    return S3Request.of(method, path, query, headers, new ByteArrayInputStream(body.getBytes(UTF_8)));
+    return S3Request.of(
+        method, path, query, headers, new ByteArrayInputStream(body.getBytes(UTF_8)));
   }
 
   private static String read(S3Request request, Instant now) throws IOException {
-    var payload = new VerifyingPayloadStream(request, AwsSignatureV4.parse(request, now).verify(SECRET));
+    var payload =
+        new VerifyingPayloadStream(request, AwsSignatureV4.parse(request, now).verify(SECRET));
     return new String(payload.enableChecksum(null, _ -> {}).readAllBytes(), UTF_8);
   }
 

@@ -20,7 +20,11 @@ final class Checkpointer {
   private volatile CheckpointPosition done;
 
   Checkpointer(
-      StoreFileSet files, StoreFileLabel label, RecentBlockTracker recent, Executor background, StoreHealth health) {
+      StoreFileSet files,
+      StoreFileLabel label,
+      RecentBlockTracker recent,
+      Executor background,
+      StoreHealth health) {
     this.files = files;
     this.label = label;
     this.recent = recent;

@@ -53,12 +53,15 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     this.blockBytes = blockBytes;
     this.checksumsOfZeroes = checksums(StoreEncoding.ZEROES.asSlice(0, blockBytes));
     Arrays.setAll(stripes, _ -> new StampedLock());
-    journal.file(StoreFileType.CHECKSUMS).requireSize(checksumBytes(journal.file(StoreFileType.DATA).sizeBytes()));
+    journal
+        .file(StoreFileType.CHECKSUMS)
+        .requireSize(checksumBytes(journal.file(StoreFileType.DATA).sizeBytes()));
   }
 
   /// The size of the checksum file for `dataBytes` of data.
   static long checksumBytes(long dataBytes) {
-    return Math.ceilDiv(dataBytes / DATA_BYTES_PER_CHECKSUM_BYTE, ALLOCATION_BYTES) * ALLOCATION_BYTES;
+    return Math.ceilDiv(dataBytes / DATA_BYTES_PER_CHECKSUM_BYTE, ALLOCATION_BYTES)
+        * ALLOCATION_BYTES;
   }
 
   @Override
@@ -102,7 +105,8 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     try {
       var pages = isAligned(offset, source) ? source : merged(offset, source);
       journal.writeData(start, pages);
-      journal.write(StoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
+      journal.write(
+          StoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
     } finally {
       stripe.unlockWrite(stamp);
     }

@@ -50,7 +50,7 @@ public interface ExtentStore extends Closeable {
   /// Writes a range. Writing or punching a whole block repairs it if it was damaged.
   ///
   /// @throws IOException if the extent does not exist, a partly written page is damaged, or the
-  ///     store is full or fails
+  ///   store is full or fails
   void write(long pid, long offset, MemorySegment source) throws IOException;
 
   /// Zeroes a range.

@@ -4,9 +4,9 @@ import static io.lumeo.cluster.store.StoreEncoding.U32;
 import static io.lumeo.cluster.store.StoreEncoding.U64;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -62,7 +62,7 @@ final class ExtentTable {
   /// Loads the table.
   ///
   /// @throws StorageException.Damaged if a row is damaged or the rows do not match the pool's
-  ///     devices
+  ///   devices
   ExtentTable(StoreJournal journal, ThinPool pool, long extentBytes) throws IOException {
     this.journal = journal;
     this.file = journal.file(StoreFileType.EXTENTS);
@@ -194,7 +194,8 @@ final class ExtentTable {
 
   private StorageException.NotFound notFound(long pid) {
     return new StorageException.NotFound(
-        "extent %d does not exist in %s; get its location from the masters".formatted(pid, file.name()));
+        "extent %d does not exist in %s; get its location from the masters"
+            .formatted(pid, file.name()));
   }
 
   private static long offset(Row row) {

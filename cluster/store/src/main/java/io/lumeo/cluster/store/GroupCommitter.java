@@ -1,8 +1,8 @@
 package io.lumeo.cluster.store;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Condition;

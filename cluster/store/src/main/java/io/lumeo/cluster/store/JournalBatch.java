@@ -63,7 +63,8 @@ final class JournalBatch {
     this.number = number;
   }
 
-  void write(StoreFileType part, long offset, MemorySegment source, PageReader before) throws IOException {
+  void write(StoreFileType part, long offset, MemorySegment source, PageReader before)
+      throws IOException {
     for (long done = 0; done < source.byteSize(); ) {
       long inPage = (offset + done) % PAGE;
       long start = offset + done - inPage;

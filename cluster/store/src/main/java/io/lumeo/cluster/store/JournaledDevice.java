@@ -40,7 +40,9 @@ class JournaledDevice implements BlockDevice {
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
     for (long done = 0; done < lengthBytes; done += StoreEncoding.PAGE) {
-      write(offset + done, StoreEncoding.ZEROES.asSlice(0, Math.min(StoreEncoding.PAGE, lengthBytes - done)));
+      write(
+          offset + done,
+          StoreEncoding.ZEROES.asSlice(0, Math.min(StoreEncoding.PAGE, lengthBytes - done)));
     }
   }
 

@@ -4,10 +4,10 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -48,18 +48,19 @@ public final class JournaledExtentStore implements ExtentStore {
   /// @throws StorageException.NotFound if the directory does not exist
   /// @throws StorageException.Busy if any process has the store open
   /// @throws StorageException.Damaged if a file is missing, damaged or stale, so that flushed data
-  ///     might be lost
+  ///   might be lost
   public static JournaledExtentStore open(Path dir, long capacityBytes, ExtentGeometry geometry)
       throws IOException {
-    return inDirectory(dir, StoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFiles);
+    return inDirectory(
+        dir, StoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFiles);
   }
 
   /// Like [#open], but moves the files of a damaged store to `dir/damaged-N` and creates an empty
   /// store to be refilled from other replicas. Deletes nothing.
   ///
   /// @throws IOException if the directory is missing, locked or unreadable
-  public static JournaledExtentStore openOrQuarantine(Path dir, long capacityBytes, ExtentGeometry geometry)
-      throws IOException {
+  public static JournaledExtentStore openOrQuarantine(
+      Path dir, long capacityBytes, ExtentGeometry geometry) throws IOException {
     return inDirectory(
         dir, StoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFilesOrQuarantine);
   }
@@ -105,8 +106,8 @@ public final class JournaledExtentStore implements ExtentStore {
         directory, format, Thread.ofPlatform().name("store-background").daemon()::start);
   }
 
-  private static JournaledExtentStore openFilesOrQuarantine(StoreDirectory directory, StoreFormat format)
-      throws IOException {
+  private static JournaledExtentStore openFilesOrQuarantine(
+      StoreDirectory directory, StoreFormat format) throws IOException {
     try {
       return openFiles(directory, format);
     } catch (StorageException.Damaged damage) {
@@ -122,7 +123,8 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   /// @param background runs checkpoints, and flushes of streams
-  JournaledExtentStore(StoreFileSet files, StoreFormat format, Executor background) throws IOException {
+  JournaledExtentStore(StoreFileSet files, StoreFormat format, Executor background)
+      throws IOException {
     this.geometry = format.geometry();
     this.files = files;
     this.blockBytes = geometry.blockBytes();
@@ -308,7 +310,8 @@ public final class JournaledExtentStore implements ExtentStore {
     void change(long offset, long lengthBytes) throws IOException;
   }
 
-  private void changeBlocks(long offset, long lengthBytes, StoreSpaceManager.BlockDemand need, BlockUpdate update)
+  private void changeBlocks(
+      long offset, long lengthBytes, StoreSpaceManager.BlockDemand need, BlockUpdate update)
       throws IOException {
     long end = offset + lengthBytes;
     retryIfOutOfSpace(() -> {

@@ -34,8 +34,8 @@ final class LogReplayer {
     return next;
   }
 
-  private static void requireMatch(StoreFile file, StoreFile log, StoreFileLabel logLabel, long logEnd)
-      throws IOException {
+  private static void requireMatch(
+      StoreFile file, StoreFile log, StoreFileLabel logLabel, long logEnd) throws IOException {
     var label = file.readLabel();
     if (label.store() != logLabel.store()) {
       throw file.damaged("it belongs to another store than the log");

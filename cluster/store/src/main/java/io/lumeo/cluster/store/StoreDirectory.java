@@ -60,7 +60,8 @@ final class StoreDirectory implements StoreFileSet {
   static boolean containsStore(Path dir) {
     return !Files.exists(dir.resolve(UNFINISHED))
         && Files.isDirectory(dir)
-        && !Arrays.stream(StoreFileType.values()).allMatch(part -> isMissing(dir.resolve(part.fileName())));
+        && !Arrays.stream(StoreFileType.values())
+            .allMatch(part -> isMissing(dir.resolve(part.fileName())));
   }
 
   /// Whether the file is definitely absent; an I/O error does not count.

@@ -15,8 +15,9 @@ import java.lang.foreign.StructLayout;
 /// @param logSectors the size of the log
 /// @param generation the number of times the store was opened
 /// @param position a log sector number that never wraps. In the log's label, the start of replay;
-///     in the others, the end of the durable and applied log when the label was written
-record StoreFileLabel(long store, ExtentGeometry geometry, int logSectors, int generation, long position) {
+///   in the others, the end of the durable and applied log when the label was written
+record StoreFileLabel(
+    long store, ExtentGeometry geometry, int logSectors, int generation, long position) {
   /// "LumeoExt" in ASCII.
   private static final long MAGIC_VALUE = 0x7478456f656d754cL;
 
@@ -66,7 +67,8 @@ record StoreFileLabel(long store, ExtentGeometry geometry, int logSectors, int g
   }
 
   static StoreFileLabel decode(MemorySegment sector, StoreFile file) throws StorageException {
-    if (!StoreEncoding.hasValidChecksum(sector, file.part().code) || sector.get(U64, MAGIC) != MAGIC_VALUE) {
+    if (!StoreEncoding.hasValidChecksum(sector, file.part().code)
+        || sector.get(U64, MAGIC) != MAGIC_VALUE) {
       throw file.damaged("checksum mismatch in its label");
     }
     if (sector.get(U32, VERSION) != FORMAT_VERSION) {

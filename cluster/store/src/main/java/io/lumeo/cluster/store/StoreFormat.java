@@ -48,8 +48,11 @@ record StoreFormat(long capacityBytes, ExtentGeometry geometry, long logBytes) {
     files.get(StoreFileType.LOG).allocate(0, logBytes);
     files.get(StoreFileType.METADATA).allocate(0, StoreSpaceManager.METADATA_STEP_BYTES);
     var label =
-        new StoreFileLabel(new SecureRandom().nextLong(), geometry, (int) (logBytes / StoreEncoding.SECTOR), 0, 0);
-    var journal = new StoreJournal(files, label, Runnable::run, new StoreHealth(files.get(StoreFileType.LOG).name()));
+        new StoreFileLabel(
+            new SecureRandom().nextLong(), geometry, (int) (logBytes / StoreEncoding.SECTOR), 0, 0);
+    var journal =
+        new StoreJournal(
+            files, label, Runnable::run, new StoreHealth(files.get(StoreFileType.LOG).name()));
     ThinPool.format(
         new JournaledDevice(journal, StoreFileType.METADATA),
         new JournaledDevice(journal, StoreFileType.DATA),

@@ -135,7 +135,8 @@ final class StoreJournal {
   /// Whether the open batch, including the additional bytes, should be committed before it grows
   /// further.
   boolean isBatchFull(long additionalBytes) {
-    return batches.open().bufferedBytes() + additionalBytes > (long) label.logSectors() * StoreEncoding.SECTOR / 16;
+    return batches.open().bufferedBytes() + additionalBytes
+        > (long) label.logSectors() * StoreEncoding.SECTOR / 16;
   }
 
   /// Ends the open batch, which is to be committed next.

@@ -81,7 +81,9 @@ final class StoreSpaceManager {
       files.get(StoreFileType.DATA).allocate(offset, length);
       files
           .get(StoreFileType.CHECKSUMS)
-          .allocate(offset / ChecksummedDevice.DATA_BYTES_PER_CHECKSUM_BYTE, length / ChecksummedDevice.DATA_BYTES_PER_CHECKSUM_BYTE);
+          .allocate(
+              offset / ChecksummedDevice.DATA_BYTES_PER_CHECKSUM_BYTE,
+              length / ChecksummedDevice.DATA_BYTES_PER_CHECKSUM_BYTE);
     } else if (used > 0) {
       long middle = (begin + end) / 2;
       reserveUsedBlocks(begin, middle);

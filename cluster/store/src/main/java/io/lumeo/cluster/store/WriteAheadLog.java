@@ -173,7 +173,8 @@ final class WriteAheadLog {
       file.read(offset(first), step.asSlice(0, count * SECTOR));
       for (long i = 0; i < count; i += PAGE_SECTORS) {
         var sector = step.asSlice(i * SECTOR, SECTOR);
-        if (sector.get(U64, ENTRY_POSITION) > end && StoreEncoding.hasValidChecksum(sector, index(first + i))) {
+        if (sector.get(U64, ENTRY_POSITION) > end
+            && StoreEncoding.hasValidChecksum(sector, index(first + i))) {
           throw file.damaged("the entry at %d is missing, but a later one exists".formatted(end));
         }
       }

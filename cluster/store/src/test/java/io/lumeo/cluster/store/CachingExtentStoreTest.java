@@ -1,10 +1,10 @@
 package io.lumeo.cluster.store;
 
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
 import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -84,7 +84,8 @@ class CachingExtentStoreTest {
 
   @Test
   void theReadOfAWholeBlockFindsDamageThatTheCacheWouldHide() throws IOException {
-    try (var store = withOneBlock(JournaledExtentStore.open(dir, 4L * BLOCK, GEOMETRY), BLOCK / PAGE)) {
+    try (var store =
+        withOneBlock(JournaledExtentStore.open(dir, 4L * BLOCK, GEOMETRY), BLOCK / PAGE)) {
       store.checkpoint();
       assertThat(holds(store, 1, 0, BLOCK / 2, 1)).isTrue();
       assertThat(holds(store, 1, BLOCK / 2, BLOCK / 2, 1)).isTrue();

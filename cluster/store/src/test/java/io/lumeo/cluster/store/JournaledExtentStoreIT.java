@@ -1,10 +1,10 @@
 package io.lumeo.cluster.store;
 
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
 import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

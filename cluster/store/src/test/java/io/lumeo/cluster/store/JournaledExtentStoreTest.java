@@ -1,10 +1,10 @@
 package io.lumeo.cluster.store;
 
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
 import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -227,7 +227,8 @@ class JournaledExtentStoreTest {
     }
     store.flush();
 
-    long logged = (disks.get(StoreFileType.EXTENTS).readLabel().position() - before) * StoreEncoding.SECTOR;
+    long logged =
+        (disks.get(StoreFileType.EXTENTS).readLabel().position() - before) * StoreEncoding.SECTOR;
     assertThat(logged).isLessThan(store.usedBytes() / 20);
     assertThat(holds(disks.crash(new Random(1)).open(), 70, 0, 4 * BLOCK, 1)).isTrue();
   }

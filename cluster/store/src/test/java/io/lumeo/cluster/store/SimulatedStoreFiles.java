@@ -71,7 +71,8 @@ final class SimulatedStoreFiles implements StoreFileSet {
 
   /// A copy in which one file is that of `other`.
   SimulatedStoreFiles with(StoreFileType replaced, SimulatedStoreFiles other) {
-    return new SimulatedStoreFiles(format, part -> (part == replaced ? other : this).disk(part).copy());
+    return new SimulatedStoreFiles(
+        format, part -> (part == replaced ? other : this).disk(part).copy());
   }
 
   CrashingDisk disk(StoreFileType part) {

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.store;
 
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
 import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
 import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -55,7 +55,8 @@ class StoreCrashTest {
     return refusals;
   }
 
-  private static void cutAtEveryFlush(SimulatedStoreFiles disks, RandomStoreWorkload workload, Random random) {
+  private static void cutAtEveryFlush(
+      SimulatedStoreFiles disks, RandomStoreWorkload workload, Random random) {
     disks.inject((operation, _, _) -> {
       if (operation == DiskFault.Operation.FLUSH) {
         requirePossible(disks.crash(random), workload);
@@ -63,7 +64,8 @@ class StoreCrashTest {
     });
   }
 
-  private static ExtentStoreModel requirePossible(SimulatedStoreFiles disks, RandomStoreWorkload workload) {
+  private static ExtentStoreModel requirePossible(
+      SimulatedStoreFiles disks, RandomStoreWorkload workload) {
     try {
       var found = ExtentStoreModel.of(disks.open());
       assertThat(workload.mayBeLeft(found)).as("a state since the last flush").isTrue();
@@ -163,12 +165,15 @@ class StoreCrashTest {
   }
 
   /// The disks after a write whose entry has two pages, of which only one has reached the log.
-  private static SimulatedStoreFiles afterTornWrite(SimulatedStoreFiles disks, long keptPage) throws IOException {
+  private static SimulatedStoreFiles afterTornWrite(SimulatedStoreFiles disks, long keptPage)
+      throws IOException {
     var store = disks.open();
     var torn = disks.copy();
     store.write(1, 0, filled(4096, 2));
     store.flush();
-    long offset = disks.get(StoreFileType.LOG).readLabel().position() * StoreEncoding.SECTOR + keptPage * StoreEncoding.PAGE;
+    long offset =
+        disks.get(StoreFileType.LOG).readLabel().position() * StoreEncoding.SECTOR
+            + keptPage * StoreEncoding.PAGE;
     var page = StoreEncoding.onHeap(StoreEncoding.PAGE);
     disks.get(StoreFileType.LOG).read(offset, page);
     torn.get(StoreFileType.LOG).write(offset, page);

@@ -1,17 +1,17 @@
 package io.lumeo.cluster.store;
 
+import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
+import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static io.lumeo.cluster.store.TestDataPatterns.HEADER;
 import static io.lumeo.cluster.store.TestDataPatterns.filled;
 import static io.lumeo.cluster.store.TestDataPatterns.holds;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
-import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -51,7 +51,8 @@ class StoreDamageTest {
   }
 
   /// One at a time, in the label and in other sectors that hold something. Counts those noticed.
-  private static int flipBits(SimulatedStoreFiles disks, StoreFileType part, ExtentStoreModel expected, Random random)
+  private static int flipBits(
+      SimulatedStoreFiles disks, StoreFileType part, ExtentStoreModel expected, Random random)
       throws IOException {
     var sectors = disks.usedSectors(part);
     Collections.shuffle(sectors.subList(1, sectors.size()), random);
@@ -79,7 +80,8 @@ class StoreDamageTest {
     for (long sector : disks.usedSectors(StoreFileType.LOG)) {
       if (sector == 0 || sector >= logOffset(disks, StoreFileType.LOG)) {
         var damaged = disks.with(StoreFileType.EXTENTS, withoutWitness);
-        damaged.flip(StoreFileType.LOG, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
+        damaged.flip(
+            StoreFileType.LOG, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
         assertThatThrownBy(damaged::open).isInstanceOf(StorageException.Damaged.class);
         flipped++;
       }
@@ -126,7 +128,8 @@ class StoreDamageTest {
   @ParameterizedTest
   @EnumSource
   void aFileOfAnotherStoreIsRefused(StoreFileType part) throws IOException {
-    assertThatThrownBy(SimulatedStoreFiles.formatted(8).with(part, SimulatedStoreFiles.formatted(8))::open)
+    assertThatThrownBy(
+            SimulatedStoreFiles.formatted(8).with(part, SimulatedStoreFiles.formatted(8))::open)
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining("another store");
   }
@@ -223,9 +226,11 @@ class StoreDamageTest {
     createStoreInDirectory();
     Files.delete(dir.resolve("store.lock"));
 
-    assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir.resolve("away"), BLOCK, GEOMETRY))
+    assertThatThrownBy(
+            () -> JournaledExtentStore.openOrQuarantine(dir.resolve("away"), BLOCK, GEOMETRY))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir, BLOCK, new ExtentGeometry(BLOCK, 8)))
+    assertThatThrownBy(
+            () -> JournaledExtentStore.openOrQuarantine(dir, BLOCK, new ExtentGeometry(BLOCK, 8)))
         .isInstanceOf(StorageException.InvalidArgument.class);
     try (var store = JournaledExtentStore.openOrQuarantine(dir, BLOCK, GEOMETRY)) {
       assertThatThrownBy(() -> JournaledExtentStore.openOrQuarantine(dir, BLOCK, GEOMETRY))
@@ -242,7 +247,8 @@ class StoreDamageTest {
   }
 
   /// A store with an empty log, whose extent 1 has a block of ones in data block 0.
-  private static JournaledExtentStore withFlushedBlock(SimulatedStoreFiles disks) throws IOException {
+  private static JournaledExtentStore withFlushedBlock(SimulatedStoreFiles disks)
+      throws IOException {
     try (var store = disks.open()) {
       store.create(1, 0, HEADER);
       store.write(1, 0, filled(BLOCK, 1));
@@ -260,7 +266,8 @@ class StoreDamageTest {
 
   /// The log file offset of the position in the label of `part`.
   private static long logOffset(SimulatedStoreFiles disks, StoreFileType part) throws IOException {
-    return StoreFileType.LOG.contentOffset + disks.get(part).readLabel().position() * StoreEncoding.SECTOR;
+    return StoreFileType.LOG.contentOffset
+        + disks.get(part).readLabel().position() * StoreEncoding.SECTOR;
   }
 
   private static void assertDamaged(ExtentStore store, long pid, long offset) {

@@ -76,7 +76,8 @@ final class BottleneckDetector {
   }
 
   /// Considers only datanodes with a measurement, and requires at least two.
-  private static boolean areAllSlow(List<DatanodeStats> datanodes, ToLongFunction<DatanodeStats> micros) {
+  private static boolean areAllSlow(
+      List<DatanodeStats> datanodes, ToLongFunction<DatanodeStats> micros) {
     var measured =
         datanodes.stream().mapToLong(micros).filter(time -> time > 0).summaryStatistics();
     return measured.getCount() > 1 && measured.getMin() > SLOW_MICROS;

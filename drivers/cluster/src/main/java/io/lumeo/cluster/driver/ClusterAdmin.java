@@ -5,13 +5,13 @@ import io.lumeo.cluster.backup.BackupLocation;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.FileRecovery;
-import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -20,8 +20,8 @@ import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanBuilder;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// its storage system. A change returns once the masters have committed it; [#status] shows the
 /// resulting background work.
 ///
-/// All methods throw [StorageSystemException.Unreachable] if there is no leader, except [#status] and
-/// [#node], which need only one master. Thread-safe.
+/// All methods throw [StorageSystemException.Unreachable] if there is no leader, except [#status]
+/// and [#node], which need only one master. Thread-safe.
 public final class ClusterAdmin {
   private static final Duration ADD_DISKS_TIMEOUT = Duration.ofMinutes(2);
 
@@ -54,8 +54,7 @@ public final class ClusterAdmin {
     return system
         .extension(ClusterAdmin.class)
         .orElseThrow(() ->
-            new StorageSystemException.Unsupported(
-                "%s is not a cluster".formatted(system.name())));
+            new StorageSystemException.Unsupported("%s is not a cluster".formatted(system.name())));
   }
 
   /// Returns the cluster status.
@@ -95,9 +94,9 @@ public final class ClusterAdmin {
   /// must ensure that their datanodes, if down, are really stopped.
   ///
   /// @param discard whether they read as zeroes from now on; otherwise reads fail until a replica
-  ///     returns
-  /// @throws StorageSystemException.Refused if the volume is in use, or one of the extents has a replica
-  ///     again
+  ///   returns
+  /// @throws StorageSystemException.Refused if the volume is in use, or one of the extents has a
+  ///   replica again
   public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
       throws StorageSystemException {
     for (var pids :
@@ -113,7 +112,8 @@ public final class ClusterAdmin {
   /// Creates a single-use join token for this role.
   ///
   /// @throws StorageSystemException.InvalidArgument if `validFor` is not positive
-  public String createToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException {
+  public String createToken(PeerIdentity.Role role, Duration validFor)
+      throws StorageSystemException {
     if (!validFor.isPositive()) {
       throw new StorageSystemException.InvalidArgument(
           "the token lifetime must be positive, such as 1h");
@@ -158,7 +158,8 @@ public final class ClusterAdmin {
   /// rejoin with a new token.
   ///
   /// @throws StorageSystemException.NotFound if the node or administrator does not exist
-  /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a member
+  /// @throws StorageSystemException.Refused for the caller itself, and for a master that is still a
+  ///   member
   public void revoke(PeerIdentity peer) throws StorageSystemException {
     var action = "revoke the certificate of " + peer.id();
     var known = new LinkedHashSet<>(List.of(PeerIdentity.FIRST_ADMIN));
@@ -168,7 +169,8 @@ public final class ClusterAdmin {
         .enrolled()
         .forEach(each -> known.add(each.peer()));
     if (!known.contains(peer)) {
-      var names = known.stream().filter(it -> it.role() == peer.role()).map(PeerIdentity::id).toList();
+      var names =
+          known.stream().filter(it -> it.role() == peer.role()).map(PeerIdentity::id).toList();
       throw new StorageSystemException.NotFound(
           "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
@@ -181,7 +183,8 @@ public final class ClusterAdmin {
   /// @param address its request address, `host:port`
   /// @param raftAddress its Raft address
   /// @throws StorageSystemException if the leader is unreachable or rejects the change
-  public NodeView addMaster(String node, String address, String raftAddress) throws StorageSystemException {
+  public NodeView addMaster(String node, String address, String raftAddress)
+      throws StorageSystemException {
     masters.call(
         "add the master " + node,
         new AdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
@@ -202,7 +205,8 @@ public final class ClusterAdmin {
   /// @throws StorageSystemException.InvalidArgument if it is negative
   public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException {
     if (bytesPerSecond < 0) {
-      throw new StorageSystemException.InvalidArgument("the limit must not be negative; use 0 for no limit");
+      throw new StorageSystemException.InvalidArgument(
+          "the limit must not be negative; use 0 for no limit");
     }
     masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
     return status();
@@ -224,7 +228,8 @@ public final class ClusterAdmin {
     requireDatanode(node);
     var scrub =
         masters.call(
-            "send the scrub request to %s".formatted(node), new AdminRequest.ScrubNode(node, action));
+            "send the scrub request to %s".formatted(node),
+            new AdminRequest.ScrubNode(node, action));
     return new ScrubView(
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
@@ -232,17 +237,25 @@ public final class ClusterAdmin {
   /// Adds the new disks in a running datanode's configuration file. If one fails to open, the
   /// earlier ones stay in use and the error lists them.
   ///
-  /// @throws StorageSystemException.InvalidArgument if the file or a directory is invalid; no disk is added
+  /// @throws StorageSystemException.InvalidArgument if the file or a directory is invalid; no disk
+  ///   is added
   public AddedDisksView addDisks(String node) throws StorageSystemException {
     var address = requireDatanode(node).address();
     var response =
         masters.withClient(
             "add disks to " + node,
             client ->
-                new NodeRestClient(client.credentials(), PeerIdentity.Role.DATANODE, address, ADD_DISKS_TIMEOUT)
+                new NodeRestClient(
+                        client.credentials(),
+                        PeerIdentity.Role.DATANODE,
+                        address,
+                        ADD_DISKS_TIMEOUT)
                     .post("/api/v1/disks"));
     return new AddedDisksView(
-        node, names(response.get("added")), names(response.get("grown")), names(response.get("changed")));
+        node,
+        names(response.get("added")),
+        names(response.get("grown")),
+        names(response.get("changed")));
   }
 
   /// Prepares a rolling upgrade to this program's version.
@@ -254,7 +267,8 @@ public final class ClusterAdmin {
   /// enough.
   ///
   /// @throws StorageSystemException.Unreachable if no master responds
-  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code) throws StorageSystemException {
+  public Optional<String> shortage(RedundancyPolicy.ErasureCoding code)
+      throws StorageSystemException {
     return ClusterTopology.of(masters.status().datanodes()).placementWarning(code);
   }
 
@@ -273,7 +287,8 @@ public final class ClusterAdmin {
   /// @param action the action, for error messages: `upload a.txt`
   /// @throws StorageSystemException if a cluster request fails
   /// @throws IOException only for failures outside the cluster
-  public <T> T withFiles(String action, FileTask<T> work) throws StorageSystemException, IOException {
+  public <T> T withFiles(String action, FileTask<T> work)
+      throws StorageSystemException, IOException {
     try (var files = masters.withClient(action, ClusterFileStore::open)) {
       return work.run(files);
     } catch (ClusterException e) {
@@ -313,7 +328,8 @@ public final class ClusterAdmin {
   /// Adopts orphan extents as a new volume and returns its UUID; see [AdminRequest.Adopt].
   ///
   /// @throws StorageSystemException if the name is invalid or the masters reject the request
-  public String adopt(String orphanId, String name, @Nullable String over) throws StorageSystemException {
+  public String adopt(String orphanId, String name, @Nullable String over)
+      throws StorageSystemException {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
     masters.call("adopt the orphan extents", new AdminRequest.Adopt(orphanId, uuid, name, over));
@@ -325,7 +341,8 @@ public final class ClusterAdmin {
   /// @throws StorageSystemException if the recovery fails
   public FileRecovery.Result recoverFiles(FileRecovery.Options options, ProgressMonitor progress)
       throws StorageSystemException {
-    return masters.withClient("recover the files", client -> FileRecovery.run(client, options, progress));
+    return masters.withClient(
+        "recover the files", client -> FileRecovery.run(client, options, progress));
   }
 
   /// Discards orphan extents and returns the updated report; see [AdminRequest.Discard].
@@ -343,8 +360,7 @@ public final class ClusterAdmin {
   private NodeView requireDatanode(String node) throws StorageSystemException {
     var known = node(node);
     if (known.role() != PeerIdentity.Role.DATANODE) {
-      throw new StorageSystemException.InvalidArgument(
-          "%s is not a datanode".formatted(node));
+      throw new StorageSystemException.InvalidArgument("%s is not a datanode".formatted(node));
     }
     return known;
   }

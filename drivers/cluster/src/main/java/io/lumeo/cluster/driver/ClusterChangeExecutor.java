@@ -6,10 +6,10 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.SizeDiff;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.SizeDiff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,12 +27,15 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
     var builder = buildPlan(change, id, sequence);
     var batch = builder.batch();
     if (batch.isPresent()) {
-      describe(masters.call(builder.description(), new AdminRequest.PreviewChange(batch.get())), builder);
+      describe(
+          masters.call(builder.description(), new AdminRequest.PreviewChange(batch.get())),
+          builder);
     }
     return builder.plan(system, change, masters.uuid());
   }
 
-  private ClusterPlanBuilder buildPlan(Change change, PlanId id, long sequence) throws StorageSystemException {
+  private ClusterPlanBuilder buildPlan(Change change, PlanId id, long sequence)
+      throws StorageSystemException {
     return new ClusterPlanner(masters.uuid(), new ClusterPlanBuilder(id, sequence, masters::find))
         .plan(change);
   }
@@ -45,7 +48,8 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
     }
     if (effect.settledBytes() > 0) {
       builder.expect(
-          "uses %s of cluster space, including all replicas", HumanFormat.bytes(effect.settledBytes()));
+          "uses %s of cluster space, including all replicas",
+          HumanFormat.bytes(effect.settledBytes()));
     } else if (effect.settledBytes() < 0) {
       builder.expect(
           "frees %s of cluster space at the next scan", HumanFormat.bytes(-effect.settledBytes()));
@@ -67,7 +71,8 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
           "plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), system));
     }
     if (plan.isEmpty()) {
-      return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+      return new PlanOutcome(
+          plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     var builder = buildPlan(plan.change(), new PlanId(plan.id()), plan.sequence());
     plan.checkSameAs(builder.plan(system, plan.change(), plan.pool()));
@@ -99,7 +104,8 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
   private void submit(ClusterPlanBuilder builder) throws StorageSystemException {
     try {
       masters.call(
-          builder.description(), new AdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
+          builder.description(),
+          new AdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
     } catch (StorageSystemException.Unreachable unreachable) {
       throw new StorageSystemException.TimedOut(
           "%s; the change may still have been applied, so check before you retry"

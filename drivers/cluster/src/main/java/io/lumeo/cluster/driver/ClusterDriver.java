@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -56,12 +56,13 @@ public final class ClusterDriver implements StorageDriver {
         .map(Path::getParent);
   }
 
-  private static Path credentials(String name, Map<String, String> options) throws StorageSystemException {
+  private static Path credentials(String name, Map<String, String> options)
+      throws StorageSystemException {
     var directory = options.getOrDefault(CREDENTIALS, "");
     if (!directory.startsWith("/")) {
       throw new StorageSystemException.InvalidArgument(
           ("cluster %s has no credentials; set 'credentials' to the absolute path of an"
-              + " administrator's credentials directory")
+                  + " administrator's credentials directory")
               .formatted(name));
     }
     return Path.of(directory);

@@ -18,7 +18,8 @@ final class ClusterErrorMapper {
     var text = "could not %s: %s".formatted(action, known.problem().detail());
     var remedies = known.problem().remedies().toArray(Remedy[]::new);
     return switch (known.code()) {
-      case UNREACHABLE, NOT_LEADER -> new StorageSystemException.Unreachable(text, failure, remedies);
+      case UNREACHABLE, NOT_LEADER ->
+          new StorageSystemException.Unreachable(text, failure, remedies);
       case BUSY, LEASE_LOST -> new StorageSystemException.Busy(text, remedies);
       case STALE -> new StorageSystemException.StalePlan(text, remedies);
       case NOT_FOUND -> new StorageSystemException.NotFound(text, remedies);

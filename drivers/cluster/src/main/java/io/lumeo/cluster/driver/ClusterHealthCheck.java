@@ -8,10 +8,10 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -69,12 +69,15 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       return new HealthStatus(HealthStatus.State.DEGRADED, problems.getFirst().detail());
     }
     if (status.isHealthy()) {
-      return lacksUsableSpace() ? new HealthStatus(HealthStatus.State.WARNING, NO_USABLE_SPACE) : HealthStatus.ok();
+      return lacksUsableSpace()
+          ? new HealthStatus(HealthStatus.State.WARNING, NO_USABLE_SPACE)
+          : HealthStatus.ok();
     }
     var unresponsive = status.suspectedDatanodes();
     if (!unresponsive.isEmpty()) {
       return new HealthStatus(
-          HealthStatus.State.DEGRADED, "%s is not responding and may be down".formatted(unresponsive.getFirst()));
+          HealthStatus.State.DEGRADED,
+          "%s is not responding and may be down".formatted(unresponsive.getFirst()));
     }
     int degraded = status.healing().degraded();
     return degraded == 0
@@ -82,7 +85,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
             HealthStatus.State.WARNING,
             status.actionRequired().getFirst().title(),
             status.actionRequired().getFirst().remedies())
-        : new HealthStatus(HealthStatus.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
+        : new HealthStatus(
+            HealthStatus.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
   }
 
   /// Returns the problems with remedies targeted at this cluster. Per-volume problems are

@@ -6,20 +6,20 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
 import io.lumeo.storage.naming.ExportNameResolver;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -102,7 +102,10 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
         null,
         new TreeSet<>(),
         ClusterHealthCheck.of(status).health(),
-        EnumSet.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS, StorageCapability.NODES),
+        EnumSet.of(
+            StorageCapability.THIN_SNAPSHOT,
+            StorageCapability.CROSS_POOL_SNAPSHOTS,
+            StorageCapability.NODES),
         RaidLayout.LINEAR,
         null,
         UsableSpace.of(status).usage());
@@ -158,7 +161,10 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
   private static Set<StorageCapability> capabilities(VolumeInfo volume) {
     var supported =
         EnumSet.of(
-            StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE, StorageCapability.TRASH, StorageCapability.EXPLAIN);
+            StorageCapability.THIN_SNAPSHOT,
+            StorageCapability.CLONE,
+            StorageCapability.TRASH,
+            StorageCapability.EXPLAIN);
     if (!volume.snapshot()) {
       supported.add(StorageCapability.EXTEND_ONLINE);
       // A trim needs the lease.
@@ -180,7 +186,8 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     return status.gateways().stream()
         .filter(ClusterStatus.GatewayInfo::up)
         .min(
-            Comparator.comparing((ClusterStatus.GatewayInfo it) -> !it.node().equals(volume.gateway()))
+            Comparator.comparing(
+                    (ClusterStatus.GatewayInfo it) -> !it.node().equals(volume.gateway()))
                 .thenComparing(it -> floatingTo(it).isEmpty()))
         .map(gateway -> floatingTo(gateway).orElse(gateway.uri()))
         .map(uri -> uri.replace("{name}", exports.uriPath(volume.ref())))
@@ -200,7 +207,8 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
     fields.put("onDiskBytes", status.space().usedBytes());
     fields.put("datanodes", status.datanodes().size());
     fields.put(
-        "volumeOptions", ClusterVolumeOptions.ALL.stream().map(ClusterInventoryMapper::synopsis).toList());
+        "volumeOptions",
+        ClusterVolumeOptions.ALL.stream().map(ClusterInventoryMapper::synopsis).toList());
     return fields;
   }
 

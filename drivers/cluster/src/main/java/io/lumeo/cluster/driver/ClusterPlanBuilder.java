@@ -3,8 +3,8 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -37,7 +37,8 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     this.catalog = catalog;
   }
 
-  /// Reads each volume once, so that [#requireUnchangedTags] requires the tags that the rules have checked.
+  /// Reads each volume once, so that [#requireUnchangedTags] requires the tags that the rules have
+  /// checked.
   VolumeLookup catalog() {
     return uuid -> {
       if (!known.containsKey(uuid)) {

@@ -46,7 +46,8 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
       case Change.Activate c -> fenceGateways(c.volume(), creation);
       case Change.GrowFileSystem _ -> throw fileSystemResizeUnsupported();
       case Change.ExtendPoolData _, Change.AddDevices _, Change.SetAutoExtend _ ->
-          throw new Unsupported("a cluster's pool cannot be extended directly; add a disk or a datanode");
+          throw new Unsupported(
+              "a cluster's pool cannot be extended directly; add a disk or a datanode");
       case Change.ShrinkVolume _,
           Change.SetQuota _,
           Change.ExtendSnapshotStore _,
@@ -85,8 +86,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
         ? builder
         : builder
             .step(title.get(), grow)
-            .note(
-                "clients see the new size when they reconnect; the file system is not resized");
+            .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, VolumeCreationPlanner creation)

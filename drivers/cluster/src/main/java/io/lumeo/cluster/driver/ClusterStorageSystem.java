@@ -8,25 +8,25 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.SpaceUsageExplanation;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -64,7 +64,8 @@ final class ClusterStorageSystem implements StorageSystem {
 
   private volatile boolean isCheap = true;
 
-  private record ClusterScan(ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
+  private record ClusterScan(
+      ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
 
   /// @param host inspects volumes; null if inspection is unsupported
   /// @param state the directory for inspection locks
@@ -129,14 +130,16 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors) throws StorageSystemException {
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
     var scan = scan();
     var spaces =
         spaces(scan.volumes().values()).stream()
             .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
     return ClusterHealthCheck.of(scan.status())
         .result(
-            advisors.apply(scan.inventory()).withSnapshotSpace(spaces), UnreachableNodeProber.probe(scan.status()));
+            advisors.apply(scan.inventory()).withSnapshotSpace(spaces),
+            UnreachableNodeProber.probe(scan.status()));
   }
 
   /// Returns only pool usage: volume usage changes with scans and is part of the inventory.
@@ -216,7 +219,8 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     if (host == null) {
       throw new StorageSystemException.Unsupported(
           "no host is available to inspect the volumes of this pool",
@@ -290,7 +294,8 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan plan, ProgressMonitor progress)
+      throws StorageSystemException {
     return inspections().removeLeftover(plan);
   }
 }

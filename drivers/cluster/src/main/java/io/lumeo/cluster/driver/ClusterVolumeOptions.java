@@ -16,12 +16,10 @@ final class ClusterVolumeOptions {
 
   private static final VolumeOption REPLICAS =
       new VolumeOption(
-          VolumeOption.REPLICAS,
-          "Number of replicas",
-          COUNTS,
-          Integer.toString(DEFAULT_REPLICAS));
+          VolumeOption.REPLICAS, "Number of replicas", COUNTS, Integer.toString(DEFAULT_REPLICAS));
   private static final VolumeOption MIN_REPLICAS =
-      new VolumeOption("min-replicas", "Minimum number of replicas required for writes", COUNTS, "1");
+      new VolumeOption(
+          "min-replicas", "Minimum number of replicas required for writes", COUNTS, "1");
   private static final VolumeOption THICK =
       VolumeOption.flag("thick", "Reserve all space at creation");
   private static final VolumeOption PINNED =
@@ -36,7 +34,8 @@ final class ClusterVolumeOptions {
   private ClusterVolumeOptions() {}
 
   /// Parses the options of a new volume.
-  static ClusterVolumeChange.Options parse(Map<String, String> given) throws StorageSystemException {
+  static ClusterVolumeChange.Options parse(Map<String, String> given)
+      throws StorageSystemException {
     VolumeOption.check(ALL, given);
     var local = PREFER_LOCAL.valueIn(given);
     return new ClusterVolumeChange.Options(

@@ -42,6 +42,9 @@ public record ExtentView(
         extent.costBytes(),
         extent.located(),
         slot.current().stream().map(ReplicaLocation::node).toList(),
-        slot.current().stream().filter(replica -> !replica.down()).map(ReplicaLocation::node).toList());
+        slot.current().stream()
+            .filter(replica -> !replica.down())
+            .map(ReplicaLocation::node)
+            .toList());
   }
 }

@@ -20,7 +20,8 @@ record FailoverSocketLink(String gateway, String uri) {
   private static final String SOCKET = "?socket=";
 
   /// Empty unless there is such a link to one of these gateways.
-  static Optional<FailoverSocketLink> find(Path credentials, List<ClusterStatus.GatewayInfo> gateways) {
+  static Optional<FailoverSocketLink> find(
+      Path credentials, List<ClusterStatus.GatewayInfo> gateways) {
     var link = credentials.resolveSibling("nbd.sock");
     if (!Files.isSymbolicLink(link)) {
       return Optional.empty();
@@ -29,7 +30,8 @@ record FailoverSocketLink(String gateway, String uri) {
     return gateways.stream()
         .filter(gateway -> pointsTo(link, gateway.uri()))
         .findFirst()
-        .map(gateway -> new FailoverSocketLink(gateway.node(), "nbd+unix:///{name}" + SOCKET + path));
+        .map(gateway ->
+            new FailoverSocketLink(gateway.node(), "nbd+unix:///{name}" + SOCKET + path));
   }
 
   private static boolean pointsTo(Path link, String uri) {

@@ -76,7 +76,9 @@ final class MasterConnection {
   ClusterStatus status() throws StorageSystemException {
     var action = "query the cluster's masters";
     try {
-      return withClient(action, open -> open.call(new AdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
+      return withClient(
+          action,
+          open -> open.call(new AdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
     } catch (StorageSystemException.Unreachable _) {
       // If no master answers at all, this fails in the same way.
       var any = call(action, new AdminRequest.GetStatus(true));
@@ -113,7 +115,8 @@ final class MasterConnection {
   }
 
   private VolumePage page(@Nullable String after, boolean stale) throws StorageSystemException {
-    return call("list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE_SIZE, stale));
+    return call(
+        "list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE_SIZE, stale));
   }
 
   /// Returns the given volumes and snapshots, skipping missing ones.

@@ -50,7 +50,10 @@ public final class RollingUpgrade {
   /// @param progress receives a line for each step and wait reason
   /// @param cancelled cancels the upgrade at its next wait
   public record Settings(
-      NodeRestarter restart, Duration timeout, Consumer<String> progress, BooleanSupplier cancelled) {}
+      NodeRestarter restart,
+      Duration timeout,
+      Consumer<String> progress,
+      BooleanSupplier cancelled) {}
 
   /// Returns the reason to keep waiting, if any.
   @FunctionalInterface
@@ -69,8 +72,8 @@ public final class RollingUpgrade {
   /// Returns the nodes that run another version, in restart order. Read-only.
   ///
   /// @param all whether to include nodes that already run this version
-  /// @throws StorageSystemException.Refused if a node is down, its version is newer or too old, or a
-  ///     restart would make data unavailable
+  /// @throws StorageSystemException.Refused if a node is down, its version is newer or too old, or
+  ///   a restart would make data unavailable
   public List<UpgradeStep> plan(boolean all) throws StorageSystemException {
     var status = masters.status();
     var steps = new ArrayList<UpgradeStep>();
@@ -130,8 +133,7 @@ public final class RollingUpgrade {
       setMode(node, NodeMode.MAINTENANCE);
       await(() -> soleReplicaBlocker(ClusterView.of(masters.status()).node(node)));
       restart(step);
-      await(
-          () -> unless(incarnation(node) != before, "waiting for a heartbeat from %s", node));
+      await(() -> unless(incarnation(node) != before, "waiting for a heartbeat from %s", node));
     }
   }
 
@@ -150,7 +152,9 @@ public final class RollingUpgrade {
           masters
               .withClient(
                   "contact " + step.node(),
-                  client -> client.call(step.address(), new AdminRequest.GetStatus(true), REQUEST_TIMEOUT))
+                  client ->
+                      client.call(
+                          step.address(), new AdminRequest.GetStatus(true), REQUEST_TIMEOUT))
               .masters();
       return unless(
           own.leader() != null && own.appliedIndex() >= committed,
@@ -221,7 +225,8 @@ public final class RollingUpgrade {
         return Optional.of("%s is down".formatted(node.name()));
       }
       if (mode != null && mode != NodeMode.IN_SERVICE) {
-        return Optional.of("%s is not in service: %s".formatted(node.name(), JsonRecordMapper.enumName(mode)));
+        return Optional.of(
+            "%s is not in service: %s".formatted(node.name(), JsonRecordMapper.enumName(mode)));
       }
     }
     return Optional.empty();
@@ -264,7 +269,8 @@ public final class RollingUpgrade {
   }
 
   private RpcHandshake handshake(String node, String address) throws StorageSystemException {
-    return masters.withClient("contact " + node, client -> client.handshake(address, REQUEST_TIMEOUT));
+    return masters.withClient(
+        "contact " + node, client -> client.handshake(address, REQUEST_TIMEOUT));
   }
 
   private long incarnation(String node) throws StorageSystemException {

@@ -41,7 +41,8 @@ final class SpaceExplanationMapper {
         .sum();
   }
 
-  private static SpaceUsageExplanation.ExtentGroup part(VolumeSpaceBreakdown.ExtentGroup part, ExtentGeometry geometry) {
+  private static SpaceUsageExplanation.ExtentGroup part(
+      VolumeSpaceBreakdown.ExtentGroup part, ExtentGeometry geometry) {
     return new SpaceUsageExplanation.ExtentGroup(
         part.thin(),
         part.shared(),
@@ -51,7 +52,8 @@ final class SpaceExplanationMapper {
         part.costBytes());
   }
 
-  private static SpaceUsageExplanation.ActionEffect effect(Action action, VolumeSpaceBreakdown.SpaceEffect effect) {
+  private static SpaceUsageExplanation.ActionEffect effect(
+      Action action, VolumeSpaceBreakdown.SpaceEffect effect) {
     return new SpaceUsageExplanation.ActionEffect(
         action,
         effect.immediateBytes(),
@@ -60,7 +62,8 @@ final class SpaceExplanationMapper {
         effect.refusal());
   }
 
-  private static SpaceUsageExplanation.DiskLossImpact loss(VolumeSpaceBreakdown.DiskLossImpact loss) {
+  private static SpaceUsageExplanation.DiskLossImpact loss(
+      VolumeSpaceBreakdown.DiskLossImpact loss) {
     return new SpaceUsageExplanation.DiskLossImpact(
         loss.node(),
         loss.disk(),

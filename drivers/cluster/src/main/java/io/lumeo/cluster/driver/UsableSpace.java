@@ -38,7 +38,9 @@ public record UsableSpace(long sizeBytes, long freeBytes, int replicas) {
   /// A datanode holds at most one replica of a byte. So however large the k largest are, the others
   /// must hold all but k replicas.
   private static long placeableBytes(
-      List<ClusterStatus.SpaceUsage> nodes, int replicas, ToLongFunction<ClusterStatus.SpaceUsage> rawBytes) {
+      List<ClusterStatus.SpaceUsage> nodes,
+      int replicas,
+      ToLongFunction<ClusterStatus.SpaceUsage> rawBytes) {
     long[] ascending =
         nodes.stream().mapToLong(rawBytes).map(bytes -> Math.max(0, bytes)).sorted().toArray();
     return LongStream.range(0, replicas)

@@ -38,8 +38,10 @@ record VolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuild
     var size = HumanFormat.bytes(sizeBytes);
     return builder
         .step(
-            "create volume '%s' of %s (%s)".formatted(name, size, ClusterVolumeOptions.format(options)),
-            new ClusterVolumeChange.Create(builder.newVolumeUuid(name), name, sizeBytes, options, tags))
+            "create volume '%s' of %s (%s)"
+                .formatted(name, size, ClusterVolumeOptions.format(options)),
+            new ClusterVolumeChange.Create(
+                builder.newVolumeUuid(name), name, sizeBytes, options, tags))
         .expect("an empty volume '%s' of %s", name, size);
   }
 
@@ -58,7 +60,10 @@ record VolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuild
       naming.tags().add(VolumeTags.sequence(builder.sequence()));
       snapshots.add(
           new ClusterVolumeChange.SnapshotSpec(
-              origin.uuid(), builder.newVolumeUuid(naming.storedName()), naming.storedName(), naming.tags()));
+              origin.uuid(),
+              builder.newVolumeUuid(naming.storedName()),
+              naming.storedName(),
+              naming.tags()));
       builder.requireVolume(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
       if (changes.size() == 1) {
         title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
@@ -87,7 +92,8 @@ record VolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuild
         .requireVolume(source)
         .step(
             "clone '%s' as '%s'".formatted(source.name(), name),
-            new ClusterVolumeChange.Clone(source.uuid(), builder.newVolumeUuid(name), name, thick, tags));
+            new ClusterVolumeChange.Clone(
+                source.uuid(), builder.newVolumeUuid(name), name, thick, tags));
   }
 
   /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
@@ -102,15 +108,14 @@ record VolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuild
     }
     var base = volumes.get(change.base());
     return addCloneStep(base, copy.storedName(), false, copy.tags())
-        .expect(
-            "a volume '%s', based on '%s', to receive the copy",
-            change.name(), base.name());
+        .expect("a volume '%s', based on '%s', to receive the copy", change.name(), base.name());
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
   ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageSystemException {
     var volume = volumes.get(uuid);
-    var incomingTags = volume.tags().stream().filter(tag -> VolumeTags.isIncompleteCopy(List.of(tag))).toList();
+    var incomingTags =
+        volume.tags().stream().filter(tag -> VolumeTags.isIncompleteCopy(List.of(tag))).toList();
     builder.requireVolume(volume);
     if (incomingTags.isEmpty()) {
       return builder.note("'%s' is not an incoming replicated snapshot", volume.name());

@@ -30,7 +30,8 @@ record VolumeDataAccessor(MasterConnection masters) {
   /// Transfers no data: the datanodes report which blocks differ.
   ///
   /// @param base null to compare with an empty volume
-  SnapshotDelta delta(VolumeInfo snapshot, @Nullable VolumeInfo base) throws StorageSystemException {
+  SnapshotDelta delta(VolumeInfo snapshot, @Nullable VolumeInfo base)
+      throws StorageSystemException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     try (var gateway = EmbeddedGateway.start(masters);
@@ -44,10 +45,12 @@ record VolumeDataAccessor(MasterConnection masters) {
             0,
             newer.sizeBytes(),
             (offset, length, state) ->
-                (state == ExtentState.HOLE ? emptied : written).add(new VolumeRange(offset, length)));
+                (state == ExtentState.HOLE ? emptied : written)
+                    .add(new VolumeRange(offset, length)));
       }
       return new SnapshotDelta(
-          VolumeRange.normalize(written, newer.sizeBytes()), VolumeRange.normalize(emptied, newer.sizeBytes()));
+          VolumeRange.normalize(written, newer.sizeBytes()),
+          VolumeRange.normalize(emptied, newer.sizeBytes()));
     } catch (IOException e) {
       throw ClusterErrorMapper.of("list the changed blocks of '%s'".formatted(snapshot.name()), e);
     }
@@ -62,10 +65,12 @@ record VolumeDataAccessor(MasterConnection masters) {
     return snapshot.uuid();
   }
 
-  VolumeRangeChannel open(VolumeInfo volume, List<VolumeRange> parts) throws StorageSystemException {
+  VolumeRangeChannel open(VolumeInfo volume, List<VolumeRange> parts)
+      throws StorageSystemException {
     var gateway = EmbeddedGateway.start(masters);
     try {
-      return new BlockDeviceRangeChannel(volume.name(), gateway.open(volume.uuid()), gateway, parts);
+      return new BlockDeviceRangeChannel(
+          volume.name(), gateway.open(volume.uuid()), gateway, parts);
     } catch (IOException e) {
       gateway.close();
       throw ClusterErrorMapper.of("open '%s'".formatted(volume.name()), e);

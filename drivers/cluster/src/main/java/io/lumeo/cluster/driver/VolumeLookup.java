@@ -19,7 +19,6 @@ interface VolumeLookup {
     return find(uuid)
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
-                "volume %s does not exist in the pool"
-                    .formatted(HumanFormat.sanitize(uuid))));
+                "volume %s does not exist in the pool".formatted(HumanFormat.sanitize(uuid))));
   }
 }

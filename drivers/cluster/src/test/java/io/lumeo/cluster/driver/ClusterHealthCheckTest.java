@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -20,9 +20,9 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.time.Instant;
@@ -33,7 +33,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class ClusterHealthCheckTest {
-  private static final ClusterStatus.SpaceUsage SPACE = new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
+  private static final ClusterStatus.SpaceUsage SPACE =
+      new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
   private static final String POOL = ClusterInventoryMapper.POOL;
   private static final Problem DOWN = ClusterProblems.datanodeDown("d1");
   private static final Problem KEPT_OUT = ClusterProblems.datanodeStale("d1");
@@ -57,7 +58,8 @@ class ClusterHealthCheckTest {
     assertAlert(ClusterProblems.datanodeDiskFull("a", "d1", 90), "disk-nearly-full " + POOL);
     assertAlert(ClusterProblems.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
     assertAlert(ClusterProblems.placementViolated(3), "replicas-colocated " + POOL);
-    assertAlert(ClusterProblems.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
+    assertAlert(
+        ClusterProblems.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
     assertAlert(KEPT_OUT, "restore-unfinished d1");
     assertAlert(ClusterProblems.extentsOrphaned(2), "restore-unfinished " + POOL);
     assertAlert(ClusterProblems.segmentsHeld(2), "restore-unfinished " + POOL);
@@ -150,7 +152,8 @@ class ClusterHealthCheckTest {
   void fullDisksAreAPoolProblem() {
     var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
     var inventory =
-        new ClusterInventoryMapper(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
+        new ClusterInventoryMapper(status)
+            .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
     var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of());
 
     assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
@@ -164,7 +167,8 @@ class ClusterHealthCheckTest {
     var volumes =
         List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
     var inventory =
-        new ClusterInventoryMapper(status).of("c", new VolumePage(volumes, 1, false), Instant.EPOCH);
+        new ClusterInventoryMapper(status)
+            .of("c", new VolumePage(volumes, 1, false), Instant.EPOCH);
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
         new RemedyAdvisor(
@@ -190,8 +194,10 @@ class ClusterHealthCheckTest {
     var status =
         status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
     var inventory =
-        new ClusterInventoryMapper(status).of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
-    var advisor = new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
+        new ClusterInventoryMapper(status)
+            .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
+    var advisor =
+        new RemedyAdvisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
 
     var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
 
@@ -210,7 +216,8 @@ class ClusterHealthCheckTest {
     versions.add(new ClusterStatus.NodeVersion("d1", SoftwareVersion.CURRENT));
     assertThat(found()).isEmpty();
 
-    versions.add(new ClusterStatus.NodeVersion("d2", new SoftwareVersion("0.0.1", ProtocolVersion.CURRENT)));
+    versions.add(
+        new ClusterStatus.NodeVersion("d2", new SoftwareVersion("0.0.1", ProtocolVersion.CURRENT)));
     assertThat(found()).containsExactly("note versions-mixed " + POOL);
   }
 

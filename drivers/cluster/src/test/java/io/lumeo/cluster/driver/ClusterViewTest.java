@@ -2,11 +2,11 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterTopology;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
@@ -22,8 +22,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ClusterViewTest {
-  private static final ClusterStatus.SpaceUsage SPACE = new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
-  private static final RedundancyPolicy.ErasureCoding CODE = new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 0);
+  private static final ClusterStatus.SpaceUsage SPACE =
+      new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
+  private static final RedundancyPolicy.ErasureCoding CODE =
+      new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 0);
 
   @Test
   void everyLineThatRequiresActionMakesTheClusterAndItsPoolUnhealthy() {
@@ -93,7 +95,8 @@ class ClusterViewTest {
     return IntStream.range(0, 9)
         .mapToObj(n ->
             new DatanodeStatus("d" + n, "", "h" + n, "z" + n % zones, 1, 1, 0, List.of(), null))
-        .map(told -> new ClusterStatus.DatanodeInfo(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
+        .map(told ->
+            new ClusterStatus.DatanodeInfo(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
         .toList();
   }
 

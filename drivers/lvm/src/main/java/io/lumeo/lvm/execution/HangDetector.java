@@ -1,9 +1,9 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,7 +41,8 @@ public final class HangDetector implements CommandRunner {
   }
 
   @Override
-  public CommandRunner prefetch(List<HostCommand> batch) throws HostCommandException, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> batch)
+      throws HostCommandException, InterruptedException {
     try {
       return new HangDetector(commands.prefetch(batch), stuck);
     } catch (HostCommandException.Stuck e) {
@@ -58,7 +59,7 @@ public final class HangDetector implements CommandRunner {
     if (!hanging.isEmpty()) {
       throw new Unreachable(
           ("cannot change %s: a command is hung in the kernel (%s); check dmsetup info and"
-              + " the kernel log")
+                  + " the kernel log")
               .formatted(host(), hanging));
     }
   }

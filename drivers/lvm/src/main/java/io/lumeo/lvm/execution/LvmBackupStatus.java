@@ -37,7 +37,8 @@ public record LvmBackupStatus(
     var settings =
         LvmSettingsReader.parse(
             host.expectSuccess(
-                LvmSettingsReader.config("backup/backup", "backup/backup_dir", "backup/archive_dir")));
+                LvmSettingsReader.config(
+                    "backup/backup", "backup/backup_dir", "backup/archive_dir")));
     var directory = settings.getOrDefault("backup_dir", "/etc/lvm/backup");
     var archive = settings.getOrDefault("archive_dir", "/etc/lvm/archive");
     boolean enabled = !settings.getOrDefault("backup", "1").equals("0");
@@ -60,7 +61,8 @@ public record LvmBackupStatus(
     return sequences;
   }
 
-  private static int countFiles(HostCommandRunner host, String directory) throws StorageSystemException {
+  private static int countFiles(HostCommandRunner host, String directory)
+      throws StorageSystemException {
     var listed = host.run(HostCommand.of("find", directory, "-name", "*.vg").withTimeout(DEADLINE));
     return (int) listed.stdout().lines().filter(line -> !line.isBlank()).count();
   }

@@ -18,7 +18,8 @@ enum LvmError {
   /// The wording of lvcreate.
   NO_SPACE_FOR_NEW("insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required"),
   /// Enough extents are free, but not where the allocation policy or striping requires them.
-  NO_SUITABLE_SPACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
+  NO_SUITABLE_SPACE(
+      "Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
   NOT_LARGER(
       "New size given \\(\\d+ extents\\) not larger than existing size|"
           + "matches existing size|already (?:has|is) "),
@@ -55,7 +56,8 @@ enum LvmError {
   /// @param stepTitle the title of the failed step
   /// @param errorLine the command's last error line
   /// @param extentBytes the volume group's extent size
-  static StorageSystemException failure(String stderr, String stepTitle, String errorLine, long extentBytes) {
+  static StorageSystemException failure(
+      String stderr, String stepTitle, String errorLine, long extentBytes) {
     var error = of(stderr);
     var text = "%s failed: %s".formatted(stepTitle, HumanFormat.sanitize(errorLine));
     return switch (error) {
@@ -64,7 +66,7 @@ enum LvmError {
         long free = error.extents(stderr, "free") * extentBytes;
         yield new OutOfSpace(
             ("cannot %s: %s is needed, but the volume group has %s free; add a device to"
-                + " the volume group")
+                    + " the volume group")
                 .formatted(stepTitle, HumanFormat.bytes(needed), HumanFormat.bytes(free)),
             needed - free);
       }
@@ -72,7 +74,7 @@ enum LvmError {
         long needed = error.extents(stderr, "needed") * extentBytes;
         yield new OutOfSpace(
             ("cannot %s: its layout and allocation policy need %s more of suitable space;"
-                + " add a device to the volume group")
+                    + " add a device to the volume group")
                 .formatted(stepTitle, HumanFormat.bytes(needed)),
             needed);
       }
@@ -82,7 +84,7 @@ enum LvmError {
       case FROZEN ->
           new Busy(
               ("cannot %s: the file system is already frozen, and LVM must freeze it"
-                  + " itself; thaw it (fsfreeze --unfreeze) and plan again")
+                      + " itself; thaw it (fsfreeze --unfreeze) and plan again")
                   .formatted(stepTitle));
       case WRONG_KEY ->
           new CommandFailed(

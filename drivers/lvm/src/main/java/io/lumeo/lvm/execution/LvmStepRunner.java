@@ -1,20 +1,20 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmStateReader;
-import io.lumeo.lvm.plan.StepCondition;
-import io.lumeo.lvm.plan.RollbackPlanner;
 import io.lumeo.lvm.plan.LvmStep;
-import io.lumeo.lvm.report.VolumeGroupRow;
+import io.lumeo.lvm.plan.RollbackPlanner;
+import io.lumeo.lvm.plan.StepCondition;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -22,10 +22,10 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
 import io.lumeo.storage.StorageSystemException.TimedOut;
 import io.lumeo.storage.StorageSystemException.Unreachable;
-import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.ExecutablePlan;
-import io.lumeo.storage.plan.StepFailedException;
 import io.lumeo.storage.plan.PlanStepRunner;
+import io.lumeo.storage.plan.SizeDiff;
+import io.lumeo.storage.plan.StepFailedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,7 +63,11 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   private boolean sawError;
 
   /// @param before the initial host state, read while holding the volume group's lock
-  public LvmStepRunner(CommandRunner commands, LvmStateReader reader, ExecutablePlan<LvmStep> draft, LvmHostState before) {
+  public LvmStepRunner(
+      CommandRunner commands,
+      LvmStateReader reader,
+      ExecutablePlan<LvmStep> draft,
+      LvmHostState before) {
     this.commands = commands;
     this.reader = reader;
     this.draft = draft;
@@ -134,7 +138,9 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
 
   @Override
   public boolean hasVisibleEffect(LvmStep step) {
-    return step.postcondition() instanceof StepCondition.Created made ? made.find(now).isPresent() : isDone(step);
+    return step.postcondition() instanceof StepCondition.Created made
+        ? made.find(now).isPresent()
+        : isDone(step);
   }
 
   @Override
@@ -168,7 +174,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   }
 
   @Override
-  public void run(LvmStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+  public void run(LvmStep step, ProgressMonitor progress)
+      throws StepFailedException, StorageSystemException {
     if (step.isPreparation()) {
       return;
     }
@@ -202,7 +209,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
-  private boolean prepare(LvmStep failed) throws HostCommandException, InterruptedException, StepFailedException {
+  private boolean prepare(LvmStep failed)
+      throws HostCommandException, InterruptedException, StepFailedException {
     int index = draft.steps().indexOf(failed);
     if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
       return false;
@@ -242,7 +250,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
         : new TimedOut(text);
   }
 
-  private void check(LvmStep step, CommandResult result) throws StepFailedException, StorageSystemException {
+  private void check(LvmStep step, CommandResult result)
+      throws StepFailedException, StorageSystemException {
     boolean succeeded = isSuccess(step, result);
     if (step.postcondition() instanceof StepCondition.CommandSucceeded) {
       if (!succeeded) {
@@ -302,8 +311,11 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     if (hasVisibleEffect(step)) {
       throw new PartiallyApplied(
           ("%s is partially applied, and rolling back a step (%s) failed: %s; the plan can"
-              + " still be finished")
-              .formatted(planLabel(), step.postcondition().description(), HumanFormat.sanitize(result.errorLine())),
+                  + " still be finished")
+              .formatted(
+                  planLabel(),
+                  step.postcondition().description(),
+                  HumanFormat.sanitize(result.errorLine())),
           new HostCommandRunner(commands).toFailure(undo, result));
     }
   }
@@ -331,7 +343,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
       if (step.postcondition() instanceof StepCondition.Merging merge && hasFailed(merge)) {
         return Optional.of(
             ("the merge of %s failed, and its origin may be unreadable; keep all its"
-                + " snapshots, check the kernel log and run: %s")
+                    + " snapshots, check the kernel log and run: %s")
                 .formatted(merge.name(), RemedyAction.DIAGNOSE.of().command()));
       }
     }
@@ -410,7 +422,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
 
   private SortedMap<String, Long> sizes(LvmHostState state) {
     var sizes = new TreeMap<String, Long>();
-    state.report()
+    state
+        .report()
         .group(draft.plan().pool())
         .ifPresent(group -> {
           sizes.put(SizeDiff.SEQUENCE, group.group().sequence());
@@ -448,7 +461,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
         now.report()
             .volume(group, name)
             .filter(LogicalVolumeRow::hidden)
-            .map(snapshot -> RollbackPlanner.pendingMergeMessage(snapshot.group() + "/" + snapshot.origin()))
+            .map(snapshot ->
+                RollbackPlanner.pendingMergeMessage(snapshot.group() + "/" + snapshot.origin()))
             .ifPresent(waiting::add);
       }
     }

@@ -46,7 +46,8 @@ public record MetadataBackupName(String group, long sequence, String reason, Pla
     for (var name : fileNames) {
       parse(name).filter(backup -> backup.group().equals(group)).ifPresent(backups::add);
     }
-    backups.sort(Comparator.comparing((MetadataBackupName backup) -> backup.plan().text()).reversed());
+    backups.sort(
+        Comparator.comparing((MetadataBackupName backup) -> backup.plan().text()).reversed());
     var cutoff = now.minus(Duration.ofDays(days));
     return backups.stream()
         .skip(kept)

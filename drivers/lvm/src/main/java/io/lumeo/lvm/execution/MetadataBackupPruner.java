@@ -1,8 +1,8 @@
 package io.lumeo.lvm.execution;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -22,7 +22,8 @@ import java.util.List;
 /// file, since each CLI command is a new process.
 ///
 /// @param markerDirectory holds one marker file per volume group
-public record MetadataBackupPruner(HostCommandRunner host, LvmDriverConfig rules, Path markerDirectory, InstantSource clock) {
+public record MetadataBackupPruner(
+    HostCommandRunner host, LvmDriverConfig rules, Path markerDirectory, InstantSource clock) {
   private static final Duration PRUNE_INTERVAL = Duration.ofHours(1);
 
   /// Prunes, and adds the result to a change's outcome. A failure to prune does not fail the

@@ -4,8 +4,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.lvm.inventory.CommandCache;
-import io.lumeo.lvm.inventory.VolumeContentReader;
 import io.lumeo.lvm.inventory.LvmHostState;
+import io.lumeo.lvm.inventory.VolumeContentReader;
 import io.lumeo.lvm.plan.LvmStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
@@ -55,11 +55,16 @@ public record BootReferenceFinder(CommandCache cache) {
     return found;
   }
 
-  private static boolean isDuplicateAtBoot(LvmHostState state, LogicalVolumeRow copy, LogicalVolumeRow origin) {
+  private static boolean isDuplicateAtBoot(
+      LvmHostState state, LogicalVolumeRow copy, LogicalVolumeRow origin) {
     if (copy.isClassicSnapshot()) {
       return !copy.snapshotInvalid();
     }
-    var uuid = state.content(copy.uuid()).map(LvmHostState.VolumeContent::uuid).filter(id -> !id.isEmpty());
+    var uuid =
+        state
+            .content(copy.uuid())
+            .map(LvmHostState.VolumeContent::uuid)
+            .filter(id -> !id.isEmpty());
     return !copy.skipsActivation()
         && uuid.isPresent()
         && uuid.equals(state.content(origin.uuid()).map(LvmHostState.VolumeContent::uuid));

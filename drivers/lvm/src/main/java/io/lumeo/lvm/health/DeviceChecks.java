@@ -1,11 +1,11 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
@@ -66,7 +66,10 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
 
   private static String describeSizes(PhysicalVolumeRow device) {
     return "%s has %s, but LVM uses only %s"
-        .formatted(device.path(), approximateBytes(device.deviceBytes()), approximateBytes(device.sizeBytes()));
+        .formatted(
+            device.path(),
+            approximateBytes(device.deviceBytes()),
+            approximateBytes(device.sizeBytes()));
   }
 
   /// Long because it has one case per fault.
@@ -152,7 +155,7 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
               subject + " belongs to a volume group whose metadata is missing",
               LIST_DEVICES,
               "Reattach the volume group's other devices, or see \"A group's metadata is"
-                  + " lost\" in the handbook.");
+                  + " lost\" in the troubleshooting guide.");
       case DAMAGED ->
           problems.add(
               ProblemCode.GROUP_METADATA_DAMAGED,
@@ -176,7 +179,8 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
           add(
               ProblemCode.DEVICE_RETURNED,
               subject,
-              subject + " has reappeared, but was removed from its volume group while it was missing",
+              subject
+                  + " has reappeared, but was removed from its volume group while it was missing",
               LIST_DEVICES,
               "Copy any needed data from the device, then detach it.");
       case DUPLICATE_GROUP_NAME ->
@@ -219,7 +223,9 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
             .findFirst()
             .map(device ->
                 " to %s, but LVM expects %s"
-                    .formatted(approximateBytes(device.deviceBytes()), approximateBytes(device.sizeBytes())))
+                    .formatted(
+                        approximateBytes(device.deviceBytes()),
+                        approximateBytes(device.sizeBytes())))
             .orElse("");
   }
 
@@ -232,7 +238,7 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
                 host.diagnosticCommand(LIST_DEVICES),
                 manual(
                     "The device is not in any readable volume group; see \"A group's"
-                        + " metadata is lost\" in the handbook.")));
+                        + " metadata is lost\" in the troubleshooting guide.")));
   }
 
   private Optional<Pool> groupOf(String path) {

@@ -4,8 +4,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,17 +68,21 @@ public record DeviceFaultDetector(HostCommandRunner host) {
   ///
   /// @param warnings receives a message if the devices cannot be queried
   /// @throws StorageSystemException if the host is unreachable or a command times out
-  public List<DeviceFault> faults(LvmReport report, List<String> warnings) throws StorageSystemException {
-    var paths = report.devices().filter(device -> !device.missing()).map(PhysicalVolumeRow::path).toList();
+  public List<DeviceFault> faults(LvmReport report, List<String> warnings)
+      throws StorageSystemException {
+    var paths =
+        report.devices().filter(device -> !device.missing()).map(PhysicalVolumeRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
     } catch (StorageSystemException.CommandFailed | InvalidJsonException unknown) {
-      warnings.add("cannot inspect the devices below the physical volumes: " + unknown.getMessage());
+      warnings.add(
+          "cannot inspect the devices below the physical volumes: " + unknown.getMessage());
       return List.of();
     }
   }
 
-  private List<Layer> layers(List<String> paths) throws StorageSystemException, InvalidJsonException {
+  private List<Layer> layers(List<String> paths)
+      throws StorageSystemException, InvalidJsonException {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
@@ -144,7 +148,8 @@ public record DeviceFaultDetector(HostCommandRunner host) {
   }
 
   private static HostCommand command(String commandLine, List<String> more) {
-    return HostCommand.of(Stream.concat(Stream.of(commandLine.split(" ", -1)), more.stream()).toList())
+    return HostCommand.of(
+            Stream.concat(Stream.of(commandLine.split(" ", -1)), more.stream()).toList())
         .withTimeout(DEADLINE);
   }
 }

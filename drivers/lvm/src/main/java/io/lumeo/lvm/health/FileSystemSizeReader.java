@@ -47,7 +47,8 @@ public final class FileSystemSizeReader {
   ///   may be old
   public record SizeQuery(String type, String path, boolean isMountPoint) {
     private HostCommand command() {
-      return HostCommand.of(Stream.concat(tool().stream(), Stream.of(path)).toList()).withTimeout(DEADLINE);
+      return HostCommand.of(Stream.concat(tool().stream(), Stream.of(path)).toList())
+          .withTimeout(DEADLINE);
     }
 
     /// `xfs_info` cannot find a mount point with a tab or line feed in its name, as its table
@@ -68,13 +69,15 @@ public final class FileSystemSizeReader {
   /// processes and possibly a round trip; those without a result are retried individually.
   ///
   /// @throws StorageSystemException if the host is unreachable or a command times out
-  public static Map<SizeQuery, Long> read(HostCommandRunner host, List<SizeQuery> queries) throws StorageSystemException {
+  public static Map<SizeQuery, Long> read(HostCommandRunner host, List<SizeQuery> queries)
+      throws StorageSystemException {
     var sizes = new HashMap<>(fromSuperblocks(host, queries));
     var byTool =
         queries.stream()
             .distinct()
             .filter(query -> !sizes.containsKey(query))
-            .collect(Collectors.groupingBy(SizeQuery::tool, LinkedHashMap::new, Collectors.toList()));
+            .collect(
+                Collectors.groupingBy(SizeQuery::tool, LinkedHashMap::new, Collectors.toList()));
     for (var sameTool : byTool.values()) {
       for (var batch : BlockProbe.batches(sameTool)) {
         sizes.putAll(batch.size() > 1 ? readBatch(host, batch) : Map.of());
@@ -88,8 +91,8 @@ public final class FileSystemSizeReader {
     return sizes;
   }
 
-  private static Map<SizeQuery, Long> fromSuperblocks(HostCommandRunner host, List<SizeQuery> queries)
-      throws StorageSystemException {
+  private static Map<SizeQuery, Long> fromSuperblocks(
+      HostCommandRunner host, List<SizeQuery> queries) throws StorageSystemException {
     var onDevices = queries.stream().filter(query -> !query.isMountPoint()).toList();
     if (onDevices.size() < DIRECT_READ_THRESHOLD) {
       return Map.of();
@@ -142,13 +145,14 @@ public final class FileSystemSizeReader {
       }
     }
     var sizes = new HashMap<SizeQuery, Long>();
-    texts.forEach(
-        (query, toolOutput) -> query.parse(toolOutput.toString()).ifPresent(span -> sizes.put(query, span)));
+    texts.forEach((query, toolOutput) ->
+        query.parse(toolOutput.toString()).ifPresent(span -> sizes.put(query, span)));
     return sizes;
   }
 
   /// Returns empty if the tool is missing or fails.
-  private static OptionalLong readSingle(HostCommandRunner host, SizeQuery query) throws StorageSystemException {
+  private static OptionalLong readSingle(HostCommandRunner host, SizeQuery query)
+      throws StorageSystemException {
     try {
       var result = host.run(query.command());
       return result.succeeded() ? query.parse(result.stdout()) : OptionalLong.empty();

@@ -4,8 +4,8 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
 
 import io.lumeo.lvm.inventory.LvmHostState;
-import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -31,7 +31,10 @@ public record HealthCheckContext(
     return new HealthCheckContext(
         advisor,
         state,
-        state.report().volumes().collect(toMap(LogicalVolumeRow::uuid, row -> row, (one, _) -> one)),
+        state
+            .report()
+            .volumes()
+            .collect(toMap(LogicalVolumeRow::uuid, row -> row, (one, _) -> one)),
         volumes.stream().collect(toMap(Volume::uuid, volume -> volume, (one, _) -> one)),
         volumes.stream().collect(groupingBy(Volume::pool)));
   }

@@ -3,9 +3,9 @@ package io.lumeo.lvm.health;
 import io.lumeo.lvm.execution.LvmBackupStatus;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LvmWarning;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.List;
 import java.util.Map;
 
@@ -14,7 +14,7 @@ import java.util.Map;
 /// @param faults faults of physical volumes and their underlying devices
 /// @param warnings warnings of the host's tools
 /// @param ambiguousAtBoot by volume uuid, the boot-time UUID or label reference and its file, if a
-///     snapshot or clone that also matches is active at boot
+///   snapshot or clone that also matches is active at boot
 public record LvmHealthCheck(
     LvmHostState state,
     LvmBackupStatus backups,

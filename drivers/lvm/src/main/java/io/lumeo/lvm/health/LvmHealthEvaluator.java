@@ -1,8 +1,8 @@
 package io.lumeo.lvm.health;
 
-import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.health.HealthStatus;
@@ -10,8 +10,8 @@ import io.lumeo.storage.health.HealthStatus.State;
 import io.lumeo.storage.naming.VolumeTags;
 import org.jspecify.annotations.Nullable;
 
-/// Derives the [HealthStatus] of volume groups, pools and volumes: state, reason and remedies. Kernel
-/// status takes precedence over LVM's report.
+/// Derives the [HealthStatus] of volume groups, pools and volumes: state, reason and remedies.
+/// Kernel status takes precedence over LVM's report.
 public final class LvmHealthEvaluator {
   private LvmHealthEvaluator() {}
 
@@ -45,7 +45,8 @@ public final class LvmHealthEvaluator {
                   "reattach them and run `{command}`; do not remove them from the volume group"),
           RemedyAction.RUN_PROGRAM
               .of("lvmdevices --check")
-              .withInstruction("an attached device may be missing from LVM's devices file: `{command}`"));
+              .withInstruction(
+                  "an attached device may be missing from LVM's devices file: `{command}`"));
     }
     return HealthStatus.ok();
   }
@@ -70,7 +71,8 @@ public final class LvmHealthEvaluator {
     };
   }
 
-  private static HealthStatus fromKernelStatus(LogicalVolumeRow pool, DmTargetStatus.ThinPool status) {
+  private static HealthStatus fromKernelStatus(
+      LogicalVolumeRow pool, DmTargetStatus.ThinPool status) {
     var name = pool.fullName();
     if (status.mode() == DmTargetStatus.ThinPool.Mode.READ_ONLY) {
       return status.needsCheck()
@@ -254,8 +256,7 @@ public final class LvmHealthEvaluator {
                 .withInstruction("reattach the device, or run `{command}`"))
         : new HealthStatus(
             State.FAILED,
-            "a device of %s is missing and its data is unreadable"
-                .formatted(volume.fullName()),
+            "a device of %s is missing and its data is unreadable".formatted(volume.fullName()),
             Remedy.manual("reattach the device"));
   }
 
@@ -277,7 +278,7 @@ public final class LvmHealthEvaluator {
             .withInstruction(
                 first
                     + " and reactivate it with `{command}`, which checks the metadata"
-                        + " and clears the flag"),
+                    + " and clears the flag"),
         RemedyAction.REPAIR_LVM_POOL
             .of(name)
             .withInstruction("only if that fails, run `{command}`"));

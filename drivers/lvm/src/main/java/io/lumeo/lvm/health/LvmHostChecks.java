@@ -69,7 +69,8 @@ record LvmHostChecks(HealthCheckContext host, LvmBackupStatus backups, ProblemCo
       problems.add(
           ProblemCode.ARCHIVE_TOO_LARGE,
           backups.archiveDirectory(),
-          "%d files have accumulated in %s".formatted(backups.archivedFiles(), backups.archiveDirectory()),
+          "%d files have accumulated in %s"
+              .formatted(backups.archivedFiles(), backups.archiveDirectory()),
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
     }
   }
@@ -92,7 +93,7 @@ record LvmHostChecks(HealthCheckContext host, LvmBackupStatus backups, ProblemCo
             ? "volume group %s has no metadata backup in %s"
                 .formatted(group.name(), backups.directory())
             : ("the metadata backup of volume group %s is at sequence %d, but the current"
-                + " sequence is %d")
+                    + " sequence is %d")
                 .formatted(group.name(), sequence, group.sequence()),
         host.maintain(group.uuid(), MaintenanceTask.BACKUP));
   }

@@ -83,7 +83,8 @@ record LvmSnapshotChecks(
     problems.add(
         ProblemCode.SNAPSHOT_NOT_EXTENDED,
         snapshot,
-        "the store of snapshot %s is not auto-extended: %s".formatted(name, notExtendedReason(settings, monitored)),
+        "the store of snapshot %s is not auto-extended: %s"
+            .formatted(name, notExtendedReason(settings, monitored)),
         advice);
   }
 
@@ -132,7 +133,8 @@ record LvmSnapshotChecks(
           snapshot.health().reason(),
           List.of(
               host.diagnosticCommand("dmesg"),
-              host.diagnosticCommand("lvs -a -o+lv_merge_failed,origin " + shellQuote(row.group()))));
+              host.diagnosticCommand(
+                  "lvs -a -o+lv_merge_failed,origin " + shellQuote(row.group()))));
     } else if (LvmHealthEvaluator.isMerging(row)) {
       reportPendingMerge(snapshot);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.common.text.HumanFormat.approximateBytes;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
@@ -61,11 +61,15 @@ record LvmVolumeChecks(HealthCheckContext host, ProblemCollector problems) {
               : "%s is suspended".formatted(name),
           List.of(
               host.diagnosticCommand("dmsetup info " + shellQuote(row.deviceName())),
-              manual("If the process that suspended the volume has exited, resume it; see"
-                  + " dmsetup(8).")));
+              manual(
+                  "If the process that suspended the volume has exited, resume it; see"
+                      + " dmsetup(8).")));
     } else if (volume.health().state() == HealthStatus.State.DEGRADED && !volume.isSnapshot()) {
       problems.add(
-          ProblemCode.VOLUME_DEGRADED, volume, volume.health().reason(), redundancyRemedies(host, name));
+          ProblemCode.VOLUME_DEGRADED,
+          volume,
+          volume.health().reason(),
+          redundancyRemedies(host, name));
     }
     if (row.skipsActivation() && !volume.isSnapshot() && !mayHaveDuplicateUuid(volume)) {
       problems.add(
@@ -123,7 +127,8 @@ record LvmVolumeChecks(HealthCheckContext host, ProblemCollector problems) {
             .formatted(name(volume), fileSystem.mountPoint()),
         List.of(
             host.diagnosticCommand("dmesg"),
-            host.diagnosticCommand("findmnt " + shellQuote(String.valueOf(fileSystem.mountPoint())))));
+            host.diagnosticCommand(
+                "findmnt " + shellQuote(String.valueOf(fileSystem.mountPoint())))));
   }
 
   /// Detects an extension that was interrupted before the file system was grown.

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.health;
 
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.common.text.HumanFormat.percent;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
-import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.report.DmTargetStatus;
@@ -51,13 +51,17 @@ record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
           List.of(
               manual(
                   "Activate one of its volumes to start the pool. If that fails, see \"A"
-                      + " pool's metadata is damaged\" in the handbook.")));
-    } else if (isMarked && (state == HealthStatus.State.DEGRADED || state == HealthStatus.State.READ_ONLY)) {
+                      + " pool's metadata is damaged\" in the troubleshooting guide.")));
+    } else if (isMarked
+        && (state == HealthStatus.State.DEGRADED || state == HealthStatus.State.READ_ONLY)) {
       problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
       problems.exempt(ProblemCode.POOL_READ_ONLY, pool.uuid());
     } else if (state == HealthStatus.State.DEGRADED) {
       problems.add(
-          ProblemCode.VOLUME_DEGRADED, pool, reason, LvmVolumeChecks.redundancyRemedies(host, name(pool)));
+          ProblemCode.VOLUME_DEGRADED,
+          pool,
+          reason,
+          LvmVolumeChecks.redundancyRemedies(host, name(pool)));
       problems.exempt(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
@@ -96,7 +100,10 @@ record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has %s, but its volumes total %s and LVM does not auto-extend it"
-            .formatted(name(pool), approximateBytes(pool.data().sizeBytes()), approximateBytes(provisioned)),
+            .formatted(
+                name(pool),
+                approximateBytes(pool.data().sizeBytes()),
+                approximateBytes(provisioned)),
         host.advisor()
             .propose(
                 new Change.SetAutoExtend(
@@ -187,11 +194,12 @@ record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
         spare == 0
             ? "volume group %s has no metadata spare for pool %s".formatted(group, name)
             : "the metadata spare of volume group %s is %s, but pool %s needs %s"
-                .formatted(group, approximateBytes(spare), name, approximateBytes(metadata.sizeBytes())),
+                .formatted(
+                    group, approximateBytes(spare), name, approximateBytes(metadata.sizeBytes())),
         List.of(
             manual(
                 ("Keep %s free in the volume group. LVM creates a spare when a pool is next"
-                    + " created or repaired.")
+                        + " created or repaired.")
                     .formatted(approximateBytes(metadata.sizeBytes() - spare)))));
   }
 

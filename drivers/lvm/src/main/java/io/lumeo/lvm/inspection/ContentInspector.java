@@ -48,7 +48,10 @@ public final class ContentInspector {
   private record Match(SnapshotFileReader files, FileNode node) {}
 
   public ContentInspector(
-      HostCommandRunner host, List<DiskContent> contents, PrivateMount mount, ProgressMonitor progress) {
+      HostCommandRunner host,
+      List<DiskContent> contents,
+      PrivateMount mount,
+      ProgressMonitor progress) {
     this.host = host;
     this.contents = contents;
     this.mount = mount;
@@ -57,8 +60,8 @@ public final class ContentInspector {
 
   /// Runs the requested checks.
   ///
-  /// @throws StorageSystemException if a command cannot be run, the target directory is not absolute, or
-  ///     the inspection is cancelled
+  /// @throws StorageSystemException if a command cannot be run, the target directory is not
+  ///   absolute, or the inspection is cancelled
   public InspectionReport inspect(InspectionRequest request) throws StorageSystemException {
     for (var content : contents) {
       if (request.checkFileSystem()) {
@@ -92,11 +95,14 @@ public final class ContentInspector {
     }
     beginStep("search for files");
     var checksumPaths = request.checksums().keySet();
-    var all = Stream.of(request.sentinels(), checksumPaths, request.copyOut()).flatMap(Collection::stream);
+    var all =
+        Stream.of(request.sentinels(), checksumPaths, request.copyOut())
+            .flatMap(Collection::stream);
     var files = new SnapshotFileReader(mount, content, progress);
     try {
       files.load(all.flatMap(path -> pathWithin(content, path)).toList());
-      files.loadChecksums(checksumPaths.stream().flatMap(path -> pathWithin(content, path)).toList());
+      files.loadChecksums(
+          checksumPaths.stream().flatMap(path -> pathWithin(content, path)).toList());
       opened.add(files);
     } catch (MountFailedException e) {
       unreadable.put(content, String.valueOf(e.getMessage()));
@@ -128,13 +134,15 @@ public final class ContentInspector {
     results.add(
         matches.isEmpty()
             ? notFound(check, path)
-            : new CheckOutcome(check, true, matches.getFirst().files().content().label("file exists")));
+            : new CheckOutcome(
+                check, true, matches.getFirst().files().content().label("file exists")));
   }
 
   private void verifyChecksum(String path, String expected) {
     var check = "checksum of " + HumanFormat.sanitize(path);
     var matches = matches(path);
-    var checksums = matches.stream().flatMap(match -> match.files().checksum(match.node()).stream()).toList();
+    var checksums =
+        matches.stream().flatMap(match -> match.files().checksum(match.node()).stream()).toList();
     var wanted = expected.toLowerCase(Locale.ROOT);
     if (matches.isEmpty()) {
       results.add(notFound(check, path));
@@ -145,7 +153,9 @@ public final class ContentInspector {
     } else if (checksums.contains(wanted)) {
       results.add(new CheckOutcome(check, true, wanted));
     } else {
-      addFailure(check, "found %s, expected %s".formatted(checksums.getFirst(), HumanFormat.sanitize(expected)));
+      addFailure(
+          check,
+          "found %s, expected %s".formatted(checksums.getFirst(), HumanFormat.sanitize(expected)));
     }
   }
 
@@ -185,11 +195,10 @@ public final class ContentInspector {
       // A copied device node would give access to a device of the host.
       addFailure(check, "not a regular file or directory");
     } else if (!host.run(HostCommand.of("test", "-d", target.toString())).succeeded()) {
-      addFailure(check, "directory %s does not exist on that host; create it first".formatted(target));
-    } else if (host.run(HostCommand.of("test", "-e", copy)).succeeded()) {
       addFailure(
-          check,
-          "%s already exists; choose another directory".formatted(copy));
+          check, "directory %s does not exist on that host; create it first".formatted(target));
+    } else if (host.run(HostCommand.of("test", "-e", copy)).succeeded()) {
+      addFailure(check, "%s already exists; choose another directory".formatted(copy));
     } else {
       try {
         var result = match.files().copy(match.node(), target);

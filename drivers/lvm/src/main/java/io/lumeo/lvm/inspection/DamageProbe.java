@@ -54,7 +54,8 @@ record DamageProbe(HostCommandRunner host, DiskContent content, ProgressMonitor 
 
   private boolean hasBackupXfsSuperblock() throws StorageSystemException {
     try {
-      return output(XFS_SEARCH_TIMEOUT, "xfs_repair", "-n").contains("verified secondary superblock");
+      return output(XFS_SEARCH_TIMEOUT, "xfs_repair", "-n")
+          .contains("verified secondary superblock");
     } catch (StorageSystemException.TimedOut timedOut) {
       return false;
     }

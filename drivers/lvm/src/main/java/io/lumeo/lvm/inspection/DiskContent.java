@@ -24,18 +24,19 @@ public record DiskContent(
   ///
   /// @throws StorageSystemException if the device cannot be probed
   public static List<DiskContent> of(
-      HostCommandRunner host, String device, BlockProbe whole, boolean writable) throws StorageSystemException {
+      HostCommandRunner host, String device, BlockProbe whole, boolean writable)
+      throws StorageSystemException {
     if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
       return List.of(new DiskContent(device, null, whole.type(), writable));
     }
     var all = new ArrayList<DiskContent>();
     for (var partition : DiskPartition.readAll(host, device)) {
-      var probe = BlockProbe.probeRange(host, device, partition.offsetBytes(), partition.sizeBytes());
+      var probe =
+          BlockProbe.probeRange(host, device, partition.offsetBytes(), partition.sizeBytes());
       all.add(new DiskContent(device, partition, probe.type(), writable));
     }
     return all.isEmpty()
-        ? List.of(
-            new DiskContent(device, null, "an empty or unreadable partition table", writable))
+        ? List.of(new DiskContent(device, null, "an empty or unreadable partition table", writable))
         : all;
   }
 

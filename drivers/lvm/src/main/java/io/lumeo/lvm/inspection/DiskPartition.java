@@ -24,7 +24,8 @@ record DiskPartition(int number, long offsetBytes, long sizeBytes, String type) 
 
   /// Reads the table of a device; empty if it cannot be read. The kernel is not told of the
   /// partitions, or the host would activate a guest's volume groups and arrays.
-  static List<DiskPartition> readAll(HostCommandRunner host, String device) throws StorageSystemException {
+  static List<DiskPartition> readAll(HostCommandRunner host, String device)
+      throws StorageSystemException {
     var list =
         HostCommand.of(
             "partx", "--raw", "--noheadings", "--output", "NR,START,SECTORS,TYPE", "-", device);

@@ -63,7 +63,8 @@ record FileSystemCheck(
 
   /// `mount` reports "wrong fs type" both for damage and for a feature that the kernel lacks. The
   /// checker distinguishes them, unless the log has not been replayed.
-  private CheckOutcome evaluateMountFailure(MountFailedException mountError, CommandResult checked) {
+  private CheckOutcome evaluateMountFailure(
+      MountFailedException mountError, CommandResult checked) {
     if (isTooNew(checked)) {
       return tooNew();
     }
@@ -86,7 +87,8 @@ record FileSystemCheck(
   private CommandResult runChecker() throws StorageSystemException {
     var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
     try {
-      return host.run(content.command(program).withTimeout(progress.timeLimit(LvmStep.LONG_TIMEOUT)));
+      return host.run(
+          content.command(program).withTimeout(progress.timeLimit(LvmStep.LONG_TIMEOUT)));
     } catch (StorageSystemException.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(
@@ -96,7 +98,8 @@ record FileSystemCheck(
 
   private CheckOutcome evaluate(CommandResult result) throws StorageSystemException.Cancelled {
     if (KILLED.contains(result.exitCode())
-        || (checker().equals("e2fsck") && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
+        || (checker().equals("e2fsck")
+            && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
       throw new StorageSystemException.Cancelled(
           "%s was interrupted with status %d and has no result; run it again"
               .formatted(checker(), result.exitCode()));

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
@@ -56,13 +56,15 @@ public final class PrivateMount implements AutoCloseable {
   ///
   /// @param directory a dedicated directory; created here and removed by [#close]
   /// @throws StorageSystemException if the directory cannot be created
-  public static PrivateMount open(HostCommandRunner host, Path directory) throws StorageSystemException {
+  public static PrivateMount open(HostCommandRunner host, Path directory)
+      throws StorageSystemException {
     host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
-  void mountOnce(DiskContent content, Duration deadline) throws StorageSystemException, MountFailedException {
+  void mountOnce(DiskContent content, Duration deadline)
+      throws StorageSystemException, MountFailedException {
     run(content, options(content) + (content.writable() ? "" : ",ro"), deadline, NO_OP, null);
   }
 
@@ -90,8 +92,12 @@ public final class PrivateMount implements AutoCloseable {
   private String safestOptions() throws StorageSystemException {
     if (safestOptions == null) {
       var trial =
-          HostCommand.of(MountSandbox.inMount("tmpfs", NO_SYMLINK_OPTIONS, "none", directory, NO_OP));
-      safestOptions = host.run(trial).exitCode() == MountSandbox.NOT_MOUNTED ? SAFE_OPTIONS : NO_SYMLINK_OPTIONS;
+          HostCommand.of(
+              MountSandbox.inMount("tmpfs", NO_SYMLINK_OPTIONS, "none", directory, NO_OP));
+      safestOptions =
+          host.run(trial).exitCode() == MountSandbox.NOT_MOUNTED
+              ? SAFE_OPTIONS
+              : NO_SYMLINK_OPTIONS;
     }
     return safestOptions;
   }

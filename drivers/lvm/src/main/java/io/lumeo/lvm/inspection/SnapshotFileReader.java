@@ -40,7 +40,8 @@ final class SnapshotFileReader {
   private static final int BATCH_CHARACTERS = 16_000;
 
   private static final String ROOT = ".";
-  private static final Pattern CHECKSUM_LINE = Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
+  private static final Pattern CHECKSUM_LINE =
+      Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
 
   private final PrivateMount mount;
   private final DiskContent content;
@@ -152,10 +153,14 @@ final class SnapshotFileReader {
   }
 
   /// Checksums are printed in file order. If one is missing, bisection finds which.
-  private void computeChecksums(List<String> files) throws StorageSystemException, MountFailedException {
+  private void computeChecksums(List<String> files)
+      throws StorageSystemException, MountFailedException {
     var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
     var lines =
-        Stream.of(result.stdout().split("\n")).map(CHECKSUM_LINE::matcher).filter(Matcher::matches).toList();
+        Stream.of(result.stdout().split("\n"))
+            .map(CHECKSUM_LINE::matcher)
+            .filter(Matcher::matches)
+            .toList();
     if (lines.size() == files.size()) {
       for (int i = 0; i < files.size(); i++) {
         checksums.put(files.get(i), lines.get(i).group(1));
@@ -172,14 +177,16 @@ final class SnapshotFileReader {
   }
 
   /// Copies it into a directory of the host. Links in a directory stay links.
-  CommandResult copy(FileNode file, Path directory) throws StorageSystemException, MountFailedException {
+  CommandResult copy(FileNode file, Path directory)
+      throws StorageSystemException, MountFailedException {
     return run(List.of("cp", "-a", "--", file.path(), directory.toString()));
   }
 
   /// Streams a regular file to a local file.
   ///
   /// @return an error message, or empty on success
-  Optional<String> download(FileNode file, Path target) throws StorageSystemException, MountFailedException {
+  Optional<String> download(FileNode file, Path target)
+      throws StorageSystemException, MountFailedException {
     if (!file.isRegular()) {
       return Optional.of("not a regular file");
     }
@@ -190,7 +197,8 @@ final class SnapshotFileReader {
     }
     if (Long.parseLong(size) > InspectionRequest.MAX_DOWNLOAD_BYTES) {
       return Optional.of(
-          "the file is larger than %s".formatted(HumanFormat.bytes(InspectionRequest.MAX_DOWNLOAD_BYTES)));
+          "the file is larger than %s"
+              .formatted(HumanFormat.bytes(InspectionRequest.MAX_DOWNLOAD_BYTES)));
     }
     try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
       var head = List.of("head", "-c", size, "--", file.path());
@@ -204,7 +212,8 @@ final class SnapshotFileReader {
     }
   }
 
-  private CommandResult run(List<String> program) throws StorageSystemException, MountFailedException {
+  private CommandResult run(List<String> program)
+      throws StorageSystemException, MountFailedException {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }

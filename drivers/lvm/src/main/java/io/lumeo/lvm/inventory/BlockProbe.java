@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
@@ -67,7 +67,8 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// `find` then probes the rest.
   ///
   /// @param warnings gets a line for each unreadable device, which the result omits
-  static Map<String, BlockProbe> probeAll(HostCommandRunner host, List<String> devices, List<String> warnings)
+  static Map<String, BlockProbe> probeAll(
+      HostCommandRunner host, List<String> devices, List<String> warnings)
       throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
     for (var batch : batches(devices)) {
@@ -83,10 +84,12 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return found;
   }
 
-  /// Like [#probeAll] at a tenth of the CPU time and I/O, for display only. ZFS is probed only where
-  /// nothing else is found, so stale ZFS labels under a file system do not make it [#ambivalent].
+  /// Like [#probeAll] at a tenth of the CPU time and I/O, for display only. ZFS is probed only
+  /// where nothing else is found, so stale ZFS labels under a file system do not make it
+  /// [#ambivalent].
   static Map<String, BlockProbe> probeAllFast(
-      HostCommandRunner host, List<String> devices, List<String> warnings) throws StorageSystemException {
+      HostCommandRunner host, List<String> devices, List<String> warnings)
+      throws StorageSystemException {
     var found = new HashMap<String, BlockProbe>();
     for (var batch : batches(devices)) {
       found.putAll(parse(host.run(command(QUICK_BLKID, batch)).stdout()));
@@ -121,7 +124,10 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// Runs one `blkid` per device from one command. If stderr is empty, devices without output are
   /// blank; otherwise each of them is probed alone.
   private static void probeEach(
-      HostCommandRunner host, List<String> devices, Map<String, BlockProbe> found, List<String> warnings)
+      HostCommandRunner host,
+      List<String> devices,
+      Map<String, BlockProbe> found,
+      List<String> warnings)
       throws StorageSystemException {
     boolean noErrors = false;
     if (devices.size() > 1) {
@@ -151,7 +157,8 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// check first.
   ///
   /// @throws StorageSystemException if `blkid` fails
-  public static BlockProbe probe(HostCommandRunner host, String device) throws StorageSystemException {
+  public static BlockProbe probe(HostCommandRunner host, String device)
+      throws StorageSystemException {
     return run(host, command(List.of(device)), device);
   }
 
@@ -159,7 +166,8 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   ///
   /// @throws StorageSystemException if `blkid` fails
   public static BlockProbe probeRange(
-      HostCommandRunner host, String device, long offsetBytes, long sizeBytes) throws StorageSystemException {
+      HostCommandRunner host, String device, long offsetBytes, long sizeBytes)
+      throws StorageSystemException {
     var blkid = new ArrayList<>(BLKID);
     blkid.addAll(2, List.of("-O", Long.toString(offsetBytes), "-S", Long.toString(sizeBytes)));
     return run(host, command(blkid, List.of(device)), device);
@@ -174,7 +182,8 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   }
 
   /// Interprets the exit status for a device without output.
-  private static BlockProbe withoutType(HostCommandRunner host, HostCommand command, CommandResult result)
+  private static BlockProbe withoutType(
+      HostCommandRunner host, HostCommand command, CommandResult result)
       throws StorageSystemException {
     return switch (result.exitCode()) {
       case AMBIVALENT -> new BlockProbe(Map.of(), true);

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
@@ -63,7 +63,8 @@ public final class CommandCache {
   /// Returns the cached or fresh result, caching only results that match the predicate.
   ///
   /// @throws StorageSystemException if the command cannot be run
-  public CommandResult run(HostCommand command, Predicate<CommandResult> cacheable) throws StorageSystemException {
+  public CommandResult run(HostCommand command, Predicate<CommandResult> cacheable)
+      throws StorageSystemException {
     var current = entries.get();
     var now = clock.instant();
     var cached = current.get(command.toString());

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.storage.StorageSystemException;
@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /// @param offsetBytes the start offset on the volume, after the LUKS header
 /// @param sizeBytes the mapped size
 /// @param requiresKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
-///     resize` needs the key file
+///   resize` needs the key file
 /// @param discards whether discards are passed down
 public record CryptMapping(
     String name, long offsetBytes, long sizeBytes, boolean requiresKey, boolean discards) {

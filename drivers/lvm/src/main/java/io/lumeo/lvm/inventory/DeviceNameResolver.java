@@ -59,7 +59,8 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
     command.addAll(paths);
     command.addAll(names);
     var numbers = new HashMap<String, String>();
-    for (var line : host.run(HostCommand.of(command).withTimeout(DEADLINE)).stdout().lines().toList()) {
+    for (var line :
+        host.run(HostCommand.of(command).withTimeout(DEADLINE)).stdout().lines().toList()) {
       var fields = line.split(" ", 2);
       if (fields.length == 2) {
         numbers.put(fields[1], fields[0]);

@@ -47,6 +47,7 @@ public final class HostStateCache {
   public synchronized Optional<LvmHostState> recent() {
     var now = clock.instant();
     return Optional.ofNullable(state)
-        .filter(seen -> !now.isBefore(seen.takenAt()) && now.isBefore(seen.takenAt().plus(TIME_TO_LIVE)));
+        .filter(seen ->
+            !now.isBefore(seen.takenAt()) && now.isBefore(seen.takenAt().plus(TIME_TO_LIVE)));
   }
 }

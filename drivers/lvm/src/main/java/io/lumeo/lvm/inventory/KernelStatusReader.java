@@ -3,10 +3,10 @@ package io.lumeo.lvm.inventory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.report.DeviceMapperUuid;
-import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.DmStatusParser;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,7 +18,8 @@ import java.util.Map;
 public record KernelStatusReader(HostCommandRunner host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  static final HostCommand COMMAND = HostCommand.of("dmsetup", "status", "--noflush").withTimeout(DEADLINE);
+  static final HostCommand COMMAND =
+      HostCommand.of("dmsetup", "status", "--noflush").withTimeout(DEADLINE);
 
   private static final HostCommand NAMES = DeviceMapperUuid.listing("name");
 
@@ -29,7 +30,8 @@ public record KernelStatusReader(HostCommandRunner host) {
   /// @throws StorageSystemException if `dmsetup` fails
   public Map<String, DmTargetStatus> read(LvmReport report) throws StorageSystemException {
     var names = new HashMap<String, DeviceMapperUuid>();
-    var active = report.volumes().filter(LogicalVolumeRow::active).map(KernelStatusReader::namesOf).toList();
+    var active =
+        report.volumes().filter(LogicalVolumeRow::active).map(KernelStatusReader::namesOf).toList();
     if (active.isEmpty()) {
       return Map.of();
     }
@@ -75,6 +77,7 @@ public record KernelStatusReader(HostCommandRunner host) {
   /// A volume can have several devices. Usage comes from the `tpool` layer, an origin's hidden
   /// `real` layer or the volume itself, never from a snapshot's store.
   private static boolean reportsUsage(String layer, DmTargetStatus status) {
-    return List.of("", "tpool", "real").contains(layer) && !(status instanceof DmTargetStatus.Other);
+    return List.of("", "tpool", "real").contains(layer)
+        && !(status instanceof DmTargetStatus.Other);
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.FileSystemInfo;
 import java.time.Instant;
 import java.util.List;

@@ -4,16 +4,16 @@ import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.health.LvmHealthEvaluator;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.plan.ExtentRequirement;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.lvm.report.VolumeGroupRow;
-import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
@@ -289,7 +289,9 @@ public record LvmInventoryMapper(LvmHostState state) {
       }
       case THIN_SNAPSHOT -> {
         capabilities.addAll(List.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CLONE));
-        if (usable && !volume.originUuid().isEmpty() && VolumeTags.copySourceIn(volume.tags()).isEmpty()) {
+        if (usable
+            && !volume.originUuid().isEmpty()
+            && VolumeTags.copySourceIn(volume.tags()).isEmpty()) {
           capabilities.add(StorageCapability.ROLL_BACK);
         }
       }

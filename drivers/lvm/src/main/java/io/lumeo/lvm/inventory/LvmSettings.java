@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import java.util.Map;
 
 /// The host's LVM configuration, from `lvmconfig`.

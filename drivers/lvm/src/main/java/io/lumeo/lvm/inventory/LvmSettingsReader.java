@@ -2,8 +2,8 @@ package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.inventory.LvmSettings.AutoExtendSettings;
-import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,12 +33,13 @@ public record LvmSettingsReader(CommandCache cache) {
           "config/profile_dir");
 
   /// Tests for dmeventd where no pool is monitored.
-  static final HostCommand MONITOR = HostCommand.of("pgrep", "-x", "dmeventd").withTimeout(DEADLINE);
+  static final HostCommand MONITOR =
+      HostCommand.of("pgrep", "-x", "dmeventd").withTimeout(DEADLINE);
 
   /// Reads the effective settings.
   ///
   /// @param detailed whether to read all settings, or only those that the report's thin pools and
-  ///     volume groups need
+  ///   volume groups need
   LvmSettings read(LvmReport report, boolean detailed) throws StorageSystemException {
     var pools = report.thinPools().toList();
     boolean monitored = pools.stream().anyMatch(LogicalVolumeRow::monitored);
@@ -87,7 +88,9 @@ public record LvmSettingsReader(CommandCache cache) {
             "activation/thin_pool_autoextend_percent");
     var result = cache.run(command);
     // A missing profile file is ignored, as LVM does.
-    return result.succeeded() ? extension(parse(result.stdout()), "thin_pool") : AutoExtendSettings.OFF;
+    return result.succeeded()
+        ? extension(parse(result.stdout()), "thin_pool")
+        : AutoExtendSettings.OFF;
   }
 
   /// The `--config` is empty so as to override nothing. It is needed on hosts without `lvm.conf`,
@@ -110,7 +113,9 @@ public record LvmSettingsReader(CommandCache cache) {
 
   private static AutoExtendSettings extension(Map<String, String> settings, String prefix) {
     return new AutoExtendSettings(
-        number(settings.get(prefix + "_autoextend_threshold"), AutoExtendSettings.OFF.thresholdPercent()),
+        number(
+            settings.get(prefix + "_autoextend_threshold"),
+            AutoExtendSettings.OFF.thresholdPercent()),
         number(settings.get(prefix + "_autoextend_percent"), AutoExtendSettings.OFF.stepPercent()));
   }
 

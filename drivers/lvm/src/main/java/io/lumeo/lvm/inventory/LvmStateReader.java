@@ -1,17 +1,17 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.BootReferenceFinder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.report.DmTargetStatus;
+import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.LvmReportCommand;
 import io.lumeo.lvm.report.LvmReportParser;
-import io.lumeo.lvm.report.DmTargetStatus;
+import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.UnreadableReportException;
-import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import java.time.Duration;
@@ -142,18 +142,21 @@ public final class LvmStateReader {
   /// Rereads only LVM's report and the contents of these volumes.
   ///
   /// @throws StorageSystemException if the host cannot be queried
-  public LvmHostState refresh(LvmHostState before, Set<String> volumes) throws StorageSystemException {
+  public LvmHostState refresh(LvmHostState before, Set<String> volumes)
+      throws StorageSystemException {
     return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
   ///
   /// @throws StorageSystemException if the volumes cannot be probed
-  public LvmHostState withContents(LvmHostState before, Set<String> volumes) throws StorageSystemException {
+  public LvmHostState withContents(LvmHostState before, Set<String> volumes)
+      throws StorageSystemException {
     return probed(before, before.takenAt(), before.report(), volumes);
   }
 
-  private LvmHostState probed(LvmHostState before, Instant takenAt, LvmReport report, Set<String> volumes)
+  private LvmHostState probed(
+      LvmHostState before, Instant takenAt, LvmReport report, Set<String> volumes)
       throws StorageSystemException {
     var probed = contents.of(report, volumes);
     return new LvmHostState(
@@ -166,11 +169,14 @@ public final class LvmStateReader {
   /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
   /// @throws StorageSystemException if `dmsetup` fails
   public List<UsageSample> usage(LvmHostState known) throws StorageSystemException {
-    var statuses = new KernelStatusReader(host.prefetch(List.of(KernelStatusReader.COMMAND))).read(known.report());
+    var statuses =
+        new KernelStatusReader(host.prefetch(List.of(KernelStatusReader.COMMAND)))
+            .read(known.report());
     return known
         .report()
         .volumes()
-        .filter(volume -> statuses.containsKey(volume.uuid()) && LvmInventoryMapper.isListed(volume))
+        .filter(
+            volume -> statuses.containsKey(volume.uuid()) && LvmInventoryMapper.isListed(volume))
         .map(volume -> VolumeUsageCalculator.sample(volume, statuses.get(volume.uuid())))
         .toList();
   }
@@ -226,7 +232,8 @@ public final class LvmStateReader {
     var report = LvmReportParser.parse(result.stdout());
     var messages = new ArrayList<>(report.messages());
     result.stderr().lines().map(String::strip).filter(l -> !l.isEmpty()).forEach(messages::add);
-    if (report.groups().isEmpty() && messages.stream().anyMatch(LvmStateReader::isPermissionError)) {
+    if (report.groups().isEmpty()
+        && messages.stream().anyMatch(LvmStateReader::isPermissionError)) {
       throw rootRequired();
     }
     return new LvmReport(report.groups(), report.freeDevices(), messages);
@@ -263,7 +270,9 @@ public final class LvmStateReader {
   /// @throws StorageSystemException if the host is unreachable or the program times out
   public boolean hasTool(String tool) throws StorageSystemException {
     try {
-      return cache.run(HostCommand.of(tool, "-V"), result -> result.exitCode() != COMMAND_NOT_FOUND).exitCode()
+      return cache
+              .run(HostCommand.of(tool, "-V"), result -> result.exitCode() != COMMAND_NOT_FOUND)
+              .exitCode()
           != COMMAND_NOT_FOUND;
     } catch (StorageSystemException.CommandFailed notStarted) {
       return false;

@@ -5,8 +5,8 @@ import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
-import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
@@ -29,7 +29,7 @@ public record VolumeContentReader(HostCommandRunner host) {
   ///
   /// @param identity whether to run `blkid` on mounted devices too, for their uuid
   /// @param thorough whether to read file system sizes and probe all signatures, as planning
-  ///     requires
+  ///   requires
   private record ProbeDepth(boolean identity, boolean thorough) {}
 
   /// Reads the type and mounts of each volume's content, and optionally its size and all
@@ -40,7 +40,8 @@ public record VolumeContentReader(HostCommandRunner host) {
   }
 
   /// Content and file system size of these volumes, for extending them.
-  Map<String, VolumeContent> of(LvmReport report, Set<String> volumes) throws StorageSystemException {
+  Map<String, VolumeContent> of(LvmReport report, Set<String> volumes)
+      throws StorageSystemException {
     return read(
         report,
         volume -> volumes.contains(volume.uuid()),
@@ -49,7 +50,10 @@ public record VolumeContentReader(HostCommandRunner host) {
   }
 
   private Map<String, VolumeContent> read(
-      LvmReport report, Predicate<LogicalVolumeRow> wanted, ProbeDepth detail, List<String> warnings)
+      LvmReport report,
+      Predicate<LogicalVolumeRow> wanted,
+      ProbeDepth detail,
+      List<String> warnings)
       throws StorageSystemException {
     var volumes =
         report.volumes().filter(volume -> canBeProbed(volume) && wanted.test(volume)).toList();
@@ -99,7 +103,8 @@ public record VolumeContentReader(HostCommandRunner host) {
       var probe = probes.get(device);
       if (probe != null || !mounts.isEmpty()) {
         seen.put(
-            device, new ProbedDevice(device, probe == null ? BlockProbe.EMPTY : probe, mounts, null));
+            device,
+            new ProbedDevice(device, probe == null ? BlockProbe.EMPTY : probe, mounts, null));
       }
     });
     return seen;
@@ -107,7 +112,10 @@ public record VolumeContentReader(HostCommandRunner host) {
 
   /// The dm-crypt mappings, by volume uuid. Runs no command unless an encrypted volume is open.
   private Map<String, CryptMapping> unlocked(
-      List<LogicalVolumeRow> volumes, Map<String, ProbedDevice> byDevice, ProbeDepth detail, List<String> warnings)
+      List<LogicalVolumeRow> volumes,
+      Map<String, ProbedDevice> byDevice,
+      ProbeDepth detail,
+      List<String> warnings)
       throws StorageSystemException {
     var encrypted =
         volumes.stream()
@@ -190,7 +198,8 @@ public record VolumeContentReader(HostCommandRunner host) {
 
     private SizeQuery query() {
       boolean byMountPoint = !mounts.isEmpty() && type().equals("xfs");
-      return new SizeQuery(type(), byMountPoint ? mounts.getFirst().target() : device, byMountPoint);
+      return new SizeQuery(
+          type(), byMountPoint ? mounts.getFirst().target() : device, byMountPoint);
     }
 
     private String type() {
@@ -221,7 +230,9 @@ public record VolumeContentReader(HostCommandRunner host) {
           queries().isEmpty()
               ? Long.valueOf(probe.fileSystemBytes().orElseThrow())
               : sizes.get(query());
-      return fileSystemSize == null || unlocked == null ? fileSystemSize : Long.valueOf(unlocked.offsetBytes() + fileSystemSize);
+      return fileSystemSize == null || unlocked == null
+          ? fileSystemSize
+          : Long.valueOf(unlocked.offsetBytes() + fileSystemSize);
     }
   }
 }

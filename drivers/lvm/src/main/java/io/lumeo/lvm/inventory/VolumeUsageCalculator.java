@@ -15,7 +15,9 @@ public final class VolumeUsageCalculator {
 
   static UsageSample sample(LogicalVolumeRow volume, @Nullable DmTargetStatus status) {
     var health =
-        volume.isThinPool() ? LvmHealthEvaluator.ofPool(volume, status) : LvmHealthEvaluator.ofVolume(volume, status);
+        volume.isThinPool()
+            ? LvmHealthEvaluator.ofPool(volume, status)
+            : LvmHealthEvaluator.ofVolume(volume, status);
     return new UsageSample(volume.uuid(), data(volume, status), metadata(volume, status), health);
   }
 

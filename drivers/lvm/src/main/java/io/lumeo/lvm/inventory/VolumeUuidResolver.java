@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.transfer.ThinDeltaReader;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Comparator;
@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 /// Assigns the logical volumes of a group the uuids by which Lumeo knows them.
 ///
 /// This is LVM's UUID, except after a rollback: LVM cannot set a UUID, so a replacement claims the
-/// uuid of its predecessor with [VolumeTags#identity]. The oldest visible claimant has the uuid, which
-/// therefore moves atomically when the predecessor is removed or begins to merge.
+/// uuid of its predecessor with [VolumeTags#identity]. The oldest visible claimant has the uuid,
+/// which therefore moves atomically when the predecessor is removed or begins to merge.
 public final class VolumeUuidResolver {
   private static final Comparator<LogicalVolumeRow> PRECEDENCE =
       Comparator.comparing(LogicalVolumeRow::hidden)
@@ -47,6 +47,8 @@ public final class VolumeUuidResolver {
     var fields = new HashMap<>(volume.row().fields());
     fields.computeIfPresent("origin_uuid", (_, origin) -> uuids.getOrDefault(origin, origin));
     return new LogicalVolumeRow(
-        new LvmReportRow(fields), volume.segments(), uuids.getOrDefault(volume.lvmUuid(), volume.lvmUuid()));
+        new LvmReportRow(fields),
+        volume.segments(),
+        uuids.getOrDefault(volume.lvmUuid(), volume.lvmUuid()));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.plan.Change.StoreSize;
 
 /// Computes the size of a classic snapshot's copy-on-write store: data, an exception table of 16

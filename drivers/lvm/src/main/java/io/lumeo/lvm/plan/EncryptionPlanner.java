@@ -29,7 +29,8 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   /// The LUKS2 header, which reduces the usable size.
   private static final long HEADER_BYTES = 16L << 20;
 
-  static void check(LvmPlanContext context, long sizeBytes, String keyFile) throws StorageSystemException {
+  static void check(LvmPlanContext context, long sizeBytes, String keyFile)
+      throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), TOOL, TOOL);
     LvmNameValidator.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
@@ -50,21 +51,26 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
                 "encrypt %s".formatted(full),
                 format,
                 new StepCondition.Encrypted(context.groupUuid(), name))
-            .withPreconditions(context.createdCondition(name, kind), new StepCondition.Blank(context.groupUuid(), name))
+            .withPreconditions(
+                context.createdCondition(name, kind),
+                new StepCondition.Blank(context.groupUuid(), name))
             .asHarmless();
     boolean isThin = kind == StepCondition.CreatedVolumeKind.THIN;
     builder
         .step(encryption)
         .step(unlockStep(name, isThin, keyFile))
         .expect("%s", describeMapping(name))
-        .note("the data on %s cannot be recovered without the key; keep a backup of the key"
-            + " elsewhere", full);
+        .note(
+            "the data on %s cannot be recovered without the key; keep a backup of the key"
+                + " elsewhere",
+            full);
   }
 
   private String describeMapping(String name) {
     return "the decrypted content of %s is available at %s"
         .formatted(
-            context.qualify(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
+            context.qualify(name),
+            CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
   }
 
   /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
@@ -81,7 +87,8 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   /// The command that unlocks a device as `/dev/mapper/NAME`.
   ///
   /// @param option an additional option, or empty
-  public static List<String> openCommand(String device, String keyFile, String name, String option) {
+  public static List<String> openCommand(
+      String device, String keyFile, String name, String option) {
     var arguments = new ArrayList<>(List.of(TOOL, "open", "--type", "luks"));
     if (!option.isEmpty()) {
       arguments.add(option);
@@ -112,13 +119,15 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     } else {
       var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
       test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
-      builder.step(
-          LvmStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
+      builder.step(LvmStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
     }
-    return known.equals(Optional.of(keyFile)) ? builder.build() : recordKeyFile(volume, keyFile, known);
+    return known.equals(Optional.of(keyFile))
+        ? builder.build()
+        : recordKeyFile(volume, keyFile, known);
   }
 
-  private ExecutablePlan<LvmStep> recordKeyFile(LogicalVolumeRow volume, String keyFile, Optional<String> known) {
+  private ExecutablePlan<LvmStep> recordKeyFile(
+      LogicalVolumeRow volume, String keyFile, Optional<String> known) {
     var add = new TreeSet<>(List.of(VolumeTags.keyFile(keyFile)));
     var remove = new TreeSet<>(known.map(VolumeTags::keyFile).stream().toList());
     return builder
@@ -128,8 +137,8 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
         .build();
   }
 
-  private static String keyFile(LogicalVolumeRow volume, @Nullable String named, Optional<String> known)
-      throws Refused {
+  private static String keyFile(
+      LogicalVolumeRow volume, @Nullable String named, Optional<String> known) throws Refused {
     if (named != null) {
       LvmNameValidator.checkKeyFile(named);
     }
@@ -183,7 +192,8 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     if (content.mounted()) {
       throw new Busy(
           "%s is mounted at %s; unmount it first"
-              .formatted(volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
+              .formatted(
+                  volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
     }
     var step =
         LvmStep.of(

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
@@ -26,7 +26,8 @@ public record ExtentRequirement(long extents, long physicalExtents, long devices
     }
     var spread = StripeGeometry.of(last);
     long rounded = Math.ceilDiv(more, spread.data()) * spread.data();
-    return new ExtentRequirement(rounded, rounded / spread.data() * spread.devices(), spread.devices());
+    return new ExtentRequirement(
+        rounded, rounded / spread.data() * spread.devices(), spread.devices());
   }
 
   /// The layout, for choosing a growth size. Parity counts as a full copy, which errs on the large
@@ -54,7 +55,9 @@ public record ExtentRequirement(long extents, long physicalExtents, long devices
       }
       long parity = type.startsWith("raid6") ? 2 : type.matches("raid[45].*") ? 1 : 0;
       boolean isStriped = type.equals("striped") || type.startsWith("raid");
-      return isStriped ? new StripeGeometry(devices, Math.max(1, devices - parity)) : new StripeGeometry(1, 1);
+      return isStriped
+          ? new StripeGeometry(devices, Math.max(1, devices - parity))
+          : new StripeGeometry(1, 1);
     }
   }
 
@@ -67,7 +70,8 @@ public record ExtentRequirement(long extents, long physicalExtents, long devices
   }
 
   /// Checks for the space, reserve included.
-  void checkFreeSpaceWithReserve(LvmPlanContext context, long additionalExtents) throws StorageSystemException {
+  void checkFreeSpaceWithReserve(LvmPlanContext context, long additionalExtents)
+      throws StorageSystemException {
     context.checkFreeSpaceWithReserve(physicalExtents + additionalExtents);
     checkDeviceCount(context);
   }

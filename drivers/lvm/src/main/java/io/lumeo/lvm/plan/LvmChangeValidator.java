@@ -4,13 +4,13 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.health.LvmHealthEvaluator;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
-import io.lumeo.lvm.report.PhysicalVolumeRow;
-import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.lvm.report.LvmWarning;
-import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.DmTargetStatus.ThinPool;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException.Busy;
@@ -48,7 +48,7 @@ public final class LvmChangeValidator {
     if (host.report().groups().stream().filter(g -> g.group().name().equals(name)).count() > 1) {
       throw new Refused(
           ("two volume groups are named %s, and LVM cannot distinguish them; rename one:"
-              + " vgrename %s NEWNAME")
+                  + " vgrename %s NEWNAME")
               .formatted(name, row.uuid()));
     }
     if (row.exported()) {
@@ -61,7 +61,8 @@ public final class LvmChangeValidator {
     }
     if (row.shared()) {
       throw new Refused(
-          "volume group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
+          "volume group %s is shared with other hosts through lvmlockd; change it there"
+              .formatted(name));
     }
     if (LvmHealthEvaluator.isForeign(row, host.settings().systemId())) {
       throw new Refused(
@@ -75,7 +76,8 @@ public final class LvmChangeValidator {
   }
 
   /// LVM refuses to write the metadata of such devices, as it may have chosen the copy.
-  static void requireNoDuplicates(LvmHostState host, List<PhysicalVolumeRow> devices) throws Refused {
+  static void requireNoDuplicates(LvmHostState host, List<PhysicalVolumeRow> devices)
+      throws Refused {
     for (var warning : LvmWarning.parseAll(host.report().messages())) {
       for (var device : devices) {
         if (warning.kind() == LvmWarning.Kind.DUPLICATE && warning.detail().equals(device.uuid())) {
@@ -93,7 +95,7 @@ public final class LvmChangeValidator {
     if (groups.size() > 1) {
       throw new Refused(
           ("%s and %s are clones of one volume group, so %s is ambiguous; deactivate and"
-              + " vgexport the unused one")
+                  + " vgexport the unused one")
               .formatted(
                   groups.get(0).group().name(),
                   groups.get(1).group().name(),
@@ -103,8 +105,7 @@ public final class LvmChangeValidator {
 
   static void checkGroupName(String name) throws Refused {
     if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
-      throw new Refused(
-          "invalid volume group name '%s'".formatted(HumanFormat.sanitize(name)));
+      throw new Refused("invalid volume group name '%s'".formatted(HumanFormat.sanitize(name)));
     }
   }
 
@@ -113,7 +114,8 @@ public final class LvmChangeValidator {
     var device = context.group().device(path);
     if (device.isEmpty()) {
       throw new Refused(
-          "%s is not a device of volume group %s; add it first".formatted(path, context.groupName()));
+          "%s is not a device of volume group %s; add it first"
+              .formatted(path, context.groupName()));
     }
     if (!device.get().allocatable()) {
       throw new Refused(
@@ -127,7 +129,7 @@ public final class LvmChangeValidator {
       if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
         throw new Refused(
             ("%s has shrunk, so volume group %s counts space that does not exist; restore"
-                + " the device's original size")
+                    + " the device's original size")
                 .formatted(device.path(), group.group().name()));
       }
     }
@@ -138,8 +140,7 @@ public final class LvmChangeValidator {
       throw new Refused(
           "%s contains %s; if its data is not needed, erase it with wipefs -a"
               .formatted(
-                  path,
-                  content.ambivalent() ? "multiple signatures" : "a " + content.type()));
+                  path, content.ambivalent() ? "multiple signatures" : "a " + content.type()));
     }
     if (content.mounted()) {
       throw new Refused("%s is mounted; unmount it first".formatted(path));
@@ -162,7 +163,8 @@ public final class LvmChangeValidator {
   static void requireStable(LogicalVolumeRow volume) throws Refused {
     if (volume.converting()) {
       throw new Refused(
-          "%s is being converted; wait until lvs shows that the conversion has finished".formatted(volume.fullName()));
+          "%s is being converted; wait until lvs shows that the conversion has finished"
+              .formatted(volume.fullName()));
     }
     if (hasMerge(volume)) {
       throw new Refused(
@@ -214,7 +216,7 @@ public final class LvmChangeValidator {
     if (!volume.isThin()) {
       throw new Unsupported(
           ("%s is not thin, and changes are tracked only for thin snapshots; copy its files"
-              + " instead")
+                  + " instead")
               .formatted(volume.fullName()));
     }
     var origin = context.group().volume(volume.origin());
@@ -233,9 +235,7 @@ public final class LvmChangeValidator {
   /// @throws Refused if it is one
   public static void requireNotPool(LogicalVolumeRow volume) throws Refused {
     if (volume.isThinPool()) {
-      throw new Refused(
-          "%s is a thin pool, not a volume"
-              .formatted(volume.fullName()));
+      throw new Refused("%s is a thin pool, not a volume".formatted(volume.fullName()));
     }
   }
 
@@ -253,7 +253,8 @@ public final class LvmChangeValidator {
     }
   }
 
-  static void requireNoClassicSnapshots(LvmPlanContext context, LogicalVolumeRow volume) throws Refused {
+  static void requireNoClassicSnapshots(LvmPlanContext context, LogicalVolumeRow volume)
+      throws Refused {
     var snapshots = context.classicSnapshotsOf(volume);
     if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
       throw new Refused(
@@ -269,22 +270,22 @@ public final class LvmChangeValidator {
     if (hasSnapshots && volume.active()) {
       throw new Refused(
           ("cannot extend %s while it is active and has classic snapshots; remove the"
-              + " snapshots or deactivate it")
+                  + " snapshots or deactivate it")
               .formatted(volume.fullName()));
     }
   }
 
   /// A volume with the allocation policy `contiguous` can only use the free extents directly after
   /// it.
-  static void checkContiguousSpace(LvmPlanContext context, LogicalVolumeRow volume, ExtentRequirement demand)
-      throws OutOfSpace {
+  static void checkContiguousSpace(
+      LvmPlanContext context, LogicalVolumeRow volume, ExtentRequirement demand) throws OutOfSpace {
     boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
     var adjacentFree = isContiguous ? context.freeExtentsAfter(volume) : OptionalLong.empty();
     if (adjacentFree.isPresent() && demand.physicalExtents() > adjacentFree.getAsLong()) {
       long free = adjacentFree.getAsLong();
       throw new OutOfSpace(
           ("%s must be contiguous, but only %s of the required %s is free after it; change"
-              + " the policy: lvchange --alloc normal %s")
+                  + " the policy: lvchange --alloc normal %s")
               .formatted(
                   volume.fullName(),
                   context.formatSize(free),
@@ -329,7 +330,7 @@ public final class LvmChangeValidator {
     if (origin.isThin()) {
       throw new Refused(
           ("%s is thin, and a store size would create a slow classic snapshot that can"
-              + " overflow; omit the store size")
+                  + " overflow; omit the store size")
               .formatted(origin.fullName()));
     }
   }
@@ -337,31 +338,32 @@ public final class LvmChangeValidator {
   static void checkClassicOrigin(LogicalVolumeRow origin) throws Refused {
     if (origin.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot, which LVM cannot snapshot"
-              .formatted(origin.fullName()));
+          "%s is a classic snapshot, which LVM cannot snapshot".formatted(origin.fullName()));
     }
     if (origin.layout().contains("cache") && origin.layout().contains("pool")) {
       throw new Refused("%s is a cache pool, not a volume".formatted(origin.fullName()));
     }
   }
 
-  static void requireNotCachedThin(LvmPlanContext context, LogicalVolumeRow origin) throws Unsupported {
+  static void requireNotCachedThin(LvmPlanContext context, LogicalVolumeRow origin)
+      throws Unsupported {
     if (origin.isCached() && context.group().uncached(origin).isThin()) {
       throw new Unsupported(
           ("%1$s is a cached thin volume, which does not support thin snapshots; cache its"
-              + " pool instead, after running: lvconvert --uncache %1$s")
+                  + " pool instead, after running: lvconvert --uncache %1$s")
               .formatted(origin.fullName()));
     }
   }
 
   /// Older LVM versions fail halfway, report that the cache needs repair, and leave the store
   /// behind.
-  static void checkCacheSnapshotSupport(LvmPlanContext context, LogicalVolumeRow origin) throws Unsupported {
+  static void checkCacheSnapshotSupport(LvmPlanContext context, LogicalVolumeRow origin)
+      throws Unsupported {
     var version = context.inputs().version();
     if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
       throw new Unsupported(
           ("%s is cached with --cachevol, which LVM %s cannot snapshot; cache it with"
-              + " --cachepool, or upgrade LVM to 2.03.24")
+                  + " --cachepool, or upgrade LVM to 2.03.24")
               .formatted(origin.fullName(), version));
     }
   }
@@ -407,7 +409,8 @@ public final class LvmChangeValidator {
 
   /// LVM records the deletion of a thin volume even if the pool rejects it. Their transaction ids
   /// then differ, and no volume of the pool can be activated.
-  static void checkPoolAllowsDeletion(LvmPlanContext context, LogicalVolumeRow volume) throws Refused {
+  static void checkPoolAllowsDeletion(LvmPlanContext context, LogicalVolumeRow volume)
+      throws Refused {
     var pool = context.group().volume(volume.pool());
     if (pool.isPresent()) {
       requireHealthyPool(context.host(), pool.get());
@@ -424,7 +427,7 @@ public final class LvmChangeValidator {
         || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
       throw new Refused(
           ("the metadata of %s is read-only because it is full or could not be written;"
-              + " extend it, or deactivate and repair the pool")
+                  + " extend it, or deactivate and repair the pool")
               .formatted(pool.fullName()));
     }
     if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
@@ -440,7 +443,7 @@ public final class LvmChangeValidator {
       if (recorded.isPresent() && recorded.getAsLong() != running.transactionId()) {
         throw new Refused(
             ("%s has transaction id %d, but LVM expects %d and will reject changes; if this"
-                + " persists, restore the matching metadata: vgcfgrestore --list %s")
+                    + " persists, restore the matching metadata: vgcfgrestore --list %s")
                 .formatted(
                     pool.fullName(), running.transactionId(), recorded.getAsLong(), pool.group()));
       }
@@ -457,8 +460,7 @@ public final class LvmChangeValidator {
     }
     if (kernel instanceof DmTargetStatus.Failed || pool.healthStatus().equals("failed")) {
       throw new Refused(
-          "%s has failed; deactivate it and repair its metadata"
-              .formatted(pool.fullName()));
+          "%s has failed; deactivate it and repair its metadata".formatted(pool.fullName()));
     }
   }
 
@@ -480,7 +482,7 @@ public final class LvmChangeValidator {
       if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
         throw new Refused(
             ("%s was repaired before, and %s holds its old metadata; compare both with"
-                + " thin_dump before repairing again")
+                    + " thin_dump before repairing again")
                 .formatted(pool.fullName(), volume.fullName()));
       }
     }
@@ -488,7 +490,8 @@ public final class LvmChangeValidator {
 
   /// Anticipates LVM's own refusal of a new thin volume or snapshot: see `pool_below_threshold` of
   /// lvm2.
-  static void checkPoolAcceptsVolume(LvmPlanContext context, LogicalVolumeRow pool) throws Refused, OutOfSpace {
+  static void checkPoolAcceptsVolume(LvmPlanContext context, LogicalVolumeRow pool)
+      throws Refused, OutOfSpace {
     requireHealthyPool(context.host(), pool);
     if (context.host().isUsedExternally(pool)) {
       throw new Refused(
@@ -506,7 +509,7 @@ public final class LvmChangeValidator {
     if (data > threshold) {
       throw new OutOfSpace(
           ("%s is %.1f %% full, above LVM's threshold of %d %% for new thin volumes; extend"
-              + " the pool first")
+                  + " the pool first")
               .formatted(pool.fullName(), data, threshold),
           1);
     }
@@ -543,7 +546,8 @@ public final class LvmChangeValidator {
   static void checkChunkSize(long bytes) throws Refused {
     if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
       throw new Refused(
-          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s".formatted(HumanFormat.bytes(bytes)));
+          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s"
+              .formatted(HumanFormat.bytes(bytes)));
     }
   }
 
@@ -552,8 +556,7 @@ public final class LvmChangeValidator {
   static void requireTool(PlanInputs inputs, String tool, String packageName) throws Unsupported {
     if (inputs.missingTools().contains(tool)) {
       throw new Unsupported(
-          "%s is not installed on the host; install %s first"
-              .formatted(tool, packageName));
+          "%s is not installed on the host; install %s first".formatted(tool, packageName));
     }
   }
 }

@@ -41,8 +41,7 @@ public final class LvmNameRules {
   /// Proxmox VE takes every thin volume named `vm-ID-…` for a disk of that guest, and may delete it
   /// with the guest.
   private static final List<String> AVOIDED_PREFIXES =
-      Stream.concat(Stream.of("(?:snap_)?(?:vm|base)-\\d+-"), RESERVED_PREFIXES.stream())
-          .toList();
+      Stream.concat(Stream.of("(?:snap_)?(?:vm|base)-\\d+-"), RESERVED_PREFIXES.stream()).toList();
 
   /// Up to this length of a group's name, snapshot names keep to the limit of all volumes.
   private static final int MAX_SHORT_GROUP_LENGTH = 68;
@@ -55,14 +54,16 @@ public final class LvmNameRules {
   /// Returns the snapshot naming rules for a volume group.
   public static SnapshotNamingRules snapshotNames(String group) {
     int length = deviceName(group, "").length() - 1;
-    int limit = length <= MAX_SHORT_GROUP_LENGTH ? MAX_DEVICE_NAME_LENGTH : MAX_SNAPSHOT_DEVICE_NAME_LENGTH;
+    int limit =
+        length <= MAX_SHORT_GROUP_LENGTH ? MAX_DEVICE_NAME_LENGTH : MAX_SNAPSHOT_DEVICE_NAME_LENGTH;
     var tooLongReason =
         length <= MAX_GROUP_LENGTH
             ? null
             : ("the volume group name is too long for snapshot names: %d characters"
-                + " (dashes count twice), maximum %d")
+                    + " (dashes count twice), maximum %d")
                 .formatted(length, MAX_GROUP_LENGTH);
-    return new SnapshotNamingRules(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, tooLongReason);
+    return new SnapshotNamingRules(
+        limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, tooLongReason);
   }
 
   /// The kernel's name of a volume's device. Dashes are doubled, as a single one separates its

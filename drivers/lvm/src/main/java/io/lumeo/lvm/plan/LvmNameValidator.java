@@ -90,8 +90,7 @@ public final class LvmNameValidator {
   /// @throws Refused if it is not a plain file name
   public static void checkFile(String name) throws Refused {
     if (!NAME_PATTERN.matcher(name).matches() || name.startsWith(".")) {
-      throw new Refused(
-          "invalid file name '%s'".formatted(HumanFormat.sanitize(name)));
+      throw new Refused("invalid file name '%s'".formatted(HumanFormat.sanitize(name)));
     }
   }
 }

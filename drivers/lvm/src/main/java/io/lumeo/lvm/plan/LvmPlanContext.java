@@ -3,10 +3,10 @@ package io.lumeo.lvm.plan;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.inventory.LvmHostState;
-import io.lumeo.lvm.report.PhysicalVolumeRow;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport.VolumeGroup;
 import io.lumeo.lvm.report.LvmSegmentRow.ExtentRange;
-import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.PhysicalVolumeRow;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -138,7 +138,8 @@ public record LvmPlanContext(
   /// The free extents directly after a volume's end. Empty if it lies on hidden volumes, as RAID
   /// does: only LVM knows where those end.
   OptionalLong freeExtentsAfter(LogicalVolumeRow volume) {
-    var ends = volume.segments().isEmpty() ? List.<ExtentRange>of() : volume.segments().getLast().areas();
+    var ends =
+        volume.segments().isEmpty() ? List.<ExtentRange>of() : volume.segments().getLast().areas();
     return ends.stream().allMatch(end -> group.device(end.device()).isPresent())
         ? ends.stream().mapToLong(end -> ends.size() * freeAfter(end)).min()
         : OptionalLong.empty();

@@ -16,14 +16,16 @@ import java.util.Set;
 /// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
 /// give the same steps, so a plan is validated before its first step by replanning.
 ///
-/// It delegates to [LvmSnapshotPlanner], [SnapshotCopyPlanner], [RollbackPlanner], [LvmVolumePlanner], [EncryptionPlanner],
-/// [VolumeGrowthPlanner], [ThinPoolPlanner], [VolumeGroupPlanner], [MaintenancePlanner], [TrashPlanner].
+/// It delegates to [LvmSnapshotPlanner], [SnapshotCopyPlanner], [RollbackPlanner],
+/// [LvmVolumePlanner], [EncryptionPlanner], [VolumeGrowthPlanner], [ThinPoolPlanner],
+/// [VolumeGroupPlanner], [MaintenancePlanner], [TrashPlanner].
 public record LvmPlanner(String system, LvmDriverConfig rules) {
   /// Plans a change.
   ///
-  /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not exist, or
-  ///     space is insufficient
-  public ExecutablePlan<LvmStep> plan(LvmHostState host, PlanInputs inputs, Change change, PlanId id)
+  /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not
+  ///   exist, or space is insufficient
+  public ExecutablePlan<LvmStep> plan(
+      LvmHostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageSystemException {
     var context = context(host, inputs, change.subject(), id);
     var builder = new LvmPlanBuilder(system, context, change);
@@ -105,14 +107,14 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
   }
 
   private static Unsupported noQuotas() {
-    return new Unsupported(
-        "LVM has no quotas; use the volume's size to limit its usage");
+    return new Unsupported("LVM has no quotas; use the volume's size to limit its usage");
   }
 
   /// Returns the volume group that is or contains the object with this uuid.
   ///
   /// @throws StorageSystemException.Refused if several match
-  public static Optional<LvmReport.VolumeGroup> group(LvmHostState host, String uuid) throws StorageSystemException {
+  public static Optional<LvmReport.VolumeGroup> group(LvmHostState host, String uuid)
+      throws StorageSystemException {
     var groups =
         host.report().groups().stream()
             .filter(group ->

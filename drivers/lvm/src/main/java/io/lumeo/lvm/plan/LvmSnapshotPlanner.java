@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /// Plans for snapshots and clones.
 ///
-/// They freeze only [io.lumeo.lvm.inventory.LayeredMountFinder]. LVM freezes a file system directly on
-/// the origin, where an earlier manual freeze makes the snapshot fail half-built.
+/// They freeze only [io.lumeo.lvm.inventory.LayeredMountFinder]. LVM freezes a file system directly
+/// on the origin, where an earlier manual freeze makes the snapshot fail half-built.
 record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// Beyond this number, classic snapshots noticeably slow down writes to their origin.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
@@ -67,7 +67,11 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The step that creates a thin snapshot. `sourceName` is the source's name when the step runs.
   static LvmStep thinSnapshotStep(
-      LvmPlanContext context, String sourceName, NameAndTags naming, boolean active, boolean readOnly) {
+      LvmPlanContext context,
+      String sourceName,
+      NameAndTags naming,
+      boolean active,
+      boolean readOnly) {
     var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(activationSkipOptions(active));
@@ -78,7 +82,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(addTagOptions(context, naming.tags()));
     arguments.add(context.qualify(sourceName));
     var title = "take the thin snapshot %s".formatted(context.qualify(name));
-    return LvmVolumePlanner.createStep(context, title, name, StepCondition.CreatedVolumeKind.THIN, arguments);
+    return LvmVolumePlanner.createStep(
+        context, title, name, StepCondition.CreatedVolumeKind.THIN, arguments);
   }
 
   /// The `lvcreate` options for a volume that shares another's file system UUID and label: if
@@ -115,7 +120,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .require("%s has %s free for the store", context.groupName(), context.formatSize(extents))
         .backUp()
         .frozenStep(classicSnapshotStep(context, origin, naming, extents, change.readOnly()))
-        .expect("a classic snapshot %s of %s", context.qualify(naming.storedName()), origin.fullName())
+        .expect(
+            "a classic snapshot %s of %s", context.qualify(naming.storedName()), origin.fullName())
         .expect(
             "%s: %d extents (%s) taken for its store",
             context.groupName(), extents, context.formatSize(extents))
@@ -127,7 +133,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// Warns if the host could take a classic snapshot for its origin: see
   /// [io.lumeo.lvm.health.BootReferenceFinder].
-  static void warnIfAmbiguousAtBoot(LvmPlanContext context, LvmPlanBuilder builder, LogicalVolumeRow origin) {
+  static void warnIfAmbiguousAtBoot(
+      LvmPlanContext context, LvmPlanBuilder builder, LogicalVolumeRow origin) {
     var reference = context.inputs().bootReference();
     if (reference != null) {
       builder.note(
@@ -139,7 +146,11 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The step that creates a classic snapshot.
   static LvmStep classicSnapshotStep(
-      LvmPlanContext context, LogicalVolumeRow origin, NameAndTags naming, long extents, boolean readOnly) {
+      LvmPlanContext context,
+      LogicalVolumeRow origin,
+      NameAndTags naming,
+      long extents,
+      boolean readOnly) {
     var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s", "-l", Long.toString(extents)));
     if (readOnly) {
@@ -150,7 +161,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(List.of("--addtag", VolumeTags.sequence(context.group().group().sequence())));
     arguments.add(origin.fullName());
     var title = "take the classic snapshot %s".formatted(context.qualify(name));
-    return LvmVolumePlanner.createStep(context, title, name, StepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT, arguments);
+    return LvmVolumePlanner.createStep(
+        context, title, name, StepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT, arguments);
   }
 
   /// The options that add these tags. A snapshot of an encrypted volume inherits its key tag.
@@ -198,7 +210,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     builder.affects(snapshot);
     if (extents <= now) {
       return builder.noChange(
-          "the store of %s already has this size or its maximum size".formatted(snapshot.fullName()));
+          "the store of %s already has this size or its maximum size"
+              .formatted(snapshot.fullName()));
     }
     context.checkFreeSpace(extents - now, List.of());
     var title =

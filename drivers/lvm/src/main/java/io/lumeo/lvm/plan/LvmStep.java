@@ -13,7 +13,7 @@ import java.util.Optional;
 /// @param arguments the exact argument vector
 /// @param input the standard input, or empty
 /// @param undo the command that reverts the step, run only while the postcondition holds; empty if
-///     irreversible
+///   irreversible
 /// @param preconditions the conditions checked before the step runs
 /// @param postcondition the condition that decides success, rather than the exit status
 /// @param harmless whether the step needs no undo, like a backup or check
@@ -45,12 +45,23 @@ public record LvmStep(
   }
 
   static LvmStep of(String title, List<String> arguments, StepCondition postcondition) {
-    return new LvmStep(title, arguments, "", List.of(), List.of(), postcondition, false, List.of(0), SHORT_TIMEOUT);
+    return new LvmStep(
+        title,
+        arguments,
+        "",
+        List.of(),
+        List.of(),
+        postcondition,
+        false,
+        List.of(0),
+        SHORT_TIMEOUT);
   }
 
   /// A step on an existing volume. Commands take names, so it must still have its name.
-  static LvmStep on(LogicalVolumeRow volume, String title, List<String> arguments, StepCondition postcondition) {
-    return of(title, arguments, postcondition).withPreconditions(new StepCondition.Named(volume.uuid(), volume.name()));
+  static LvmStep on(
+      LogicalVolumeRow volume, String title, List<String> arguments, StepCondition postcondition) {
+    return of(title, arguments, postcondition)
+        .withPreconditions(new StepCondition.Named(volume.uuid(), volume.name()));
   }
 
   /// A step that changes nothing of value.
@@ -74,48 +85,99 @@ public record LvmStep(
 
   LvmStep withArguments(List<String> newArguments) {
     return new LvmStep(
-        title, newArguments, input, undo, preconditions, postcondition, harmless, successCodes, deadline);
+        title,
+        newArguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
   }
 
   LvmStep withUndo(List<String> newUndo) {
     return new LvmStep(
-        title, arguments, input, newUndo, preconditions, postcondition, harmless, successCodes, deadline);
+        title,
+        arguments,
+        input,
+        newUndo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
   }
 
   /// Returns a copy that needs no undo.
   LvmStep asHarmless() {
-    return new LvmStep(title, arguments, input, undo, preconditions, postcondition, true, successCodes, deadline);
+    return new LvmStep(
+        title, arguments, input, undo, preconditions, postcondition, true, successCodes, deadline);
   }
 
   LvmStep withPreconditions(StepCondition... conditions) {
     return new LvmStep(
-        title, arguments, input, undo, List.of(conditions), postcondition, harmless, successCodes, deadline);
+        title,
+        arguments,
+        input,
+        undo,
+        List.of(conditions),
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
   }
 
   LvmStep withInput(String newInput) {
     return new LvmStep(
-        title, arguments, newInput, undo, preconditions, postcondition, harmless, successCodes, deadline);
+        title,
+        arguments,
+        newInput,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
   }
 
   LvmStep withTimeout(Duration newDeadline) {
     return new LvmStep(
-        title, arguments, input, undo, preconditions, postcondition, harmless, successCodes, newDeadline);
+        title,
+        arguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        newDeadline);
   }
 
   LvmStep withSuccessCodes(Integer... exits) {
     return new LvmStep(
-        title, arguments, input, undo, preconditions, postcondition, harmless, List.of(exits), deadline);
+        title,
+        arguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        List.of(exits),
+        deadline);
   }
 
   /// Whether it only grows a volume's content. Such a step changes nothing in LVM's report, and
   /// must be finished once begun.
   public boolean growsContent() {
-    return postcondition instanceof StepCondition.FileSystemFills || postcondition instanceof StepCondition.MappingFillsVolume;
+    return postcondition instanceof StepCondition.FileSystemFills
+        || postcondition instanceof StepCondition.MappingFillsVolume;
   }
 
   /// Whether it is rerun, regardless of state, when an interrupted plan is finished.
   public boolean isAlwaysRerun() {
-    return postcondition instanceof StepCondition.CommandSucceeded || postcondition instanceof StepCondition.FileSystemFills;
+    return postcondition instanceof StepCondition.CommandSucceeded
+        || postcondition instanceof StepCondition.FileSystemFills;
   }
 
   /// Whether it only creates a directory for the next step. The directory usually exists, so it
@@ -127,7 +189,8 @@ public record LvmStep(
   /// Whether it could lose data on the wrong target: it has no undo, and is no mere extension.
   public boolean isDestructive() {
     return undo.isEmpty()
-        && !(postcondition instanceof StepCondition.SizeAtLeast || postcondition instanceof StepCondition.MetadataSizeAtLeast);
+        && !(postcondition instanceof StepCondition.SizeAtLeast
+            || postcondition instanceof StepCondition.MetadataSizeAtLeast);
   }
 
   /// Converts the step to its public form.

@@ -68,7 +68,8 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private LvmPlanBuilder addCreationSteps(CreateVolume change, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+  private LvmPlanBuilder addCreationSteps(
+      CreateVolume change, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
     builder.step(createStep(context, change.name(), kind, arguments));
     if (change.keyFile() != null) {
       new EncryptionPlanner(context, builder).encrypt(change.name(), kind, change.keyFile());
@@ -78,14 +79,22 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The `lvcreate` step of any new volume, snapshot or pool.
   static LvmStep createStep(
-      LvmPlanContext context, String title, String name, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
-    return LvmStep.of(title, LvmCommand.of("lvcreate", arguments), context.createdCondition(name, kind))
+      LvmPlanContext context,
+      String title,
+      String name,
+      StepCondition.CreatedVolumeKind kind,
+      List<String> arguments) {
+    return LvmStep.of(
+            title, LvmCommand.of("lvcreate", arguments), context.createdCondition(name, kind))
         .withPreconditions(new StepCondition.NameFree(context.groupUuid(), name))
         .withUndo(LvmCommand.of("lvremove", "-y", context.qualify(name)));
   }
 
   static LvmStep createStep(
-      LvmPlanContext context, String name, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+      LvmPlanContext context,
+      String name,
+      StepCondition.CreatedVolumeKind kind,
+      List<String> arguments) {
     return createStep(
         context, "create volume %s".formatted(context.qualify(name)), name, kind, arguments);
   }
@@ -109,7 +118,8 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         : deactivate(volume);
   }
 
-  private ExecutablePlan<LvmStep> completeMerge(LogicalVolumeRow volume) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> completeMerge(LogicalVolumeRow volume)
+      throws StorageSystemException {
     LvmChangeValidator.requireNotInUse(volume);
     var snapshot =
         context.group().volumes().stream()
@@ -184,11 +194,13 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             LvmCommand.of("lvchange", "-an", full),
             new StepCondition.Active(volume.uuid(), full, false))
         .withPreconditions(
-            new StepCondition.Named(volume.uuid(), name), new StepCondition.NotInUse(volume.uuid(), full))
+            new StepCondition.Named(volume.uuid(), name),
+            new StepCondition.NotInUse(volume.uuid(), full))
         .withUndo(LvmCommand.of("lvchange", "-ay", "-K", full));
   }
 
-  private ExecutablePlan<LvmStep> deactivate(LogicalVolumeRow volume) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> deactivate(LogicalVolumeRow volume)
+      throws StorageSystemException {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
           "%s is a classic snapshot, and deactivating it would also deactivate its origin"

@@ -2,8 +2,8 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change;
@@ -35,18 +35,14 @@ record MaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
         throw new Refused(
             ("%s was removed from its volume group while missing, and rewriting metadata"
-                + " may wipe its label; copy any needed data from it, then detach it")
+                    + " may wipe its label; copy any needed data from it, then detach it")
                 .formatted(warning.subject()));
       }
     }
     return builder
         .backUp()
         .step(
-            step(
-                "rewrite the metadata of %s".formatted(group),
-                "vgck",
-                "--updatemetadata",
-                group))
+            step("rewrite the metadata of %s".formatted(group), "vgck", "--updatemetadata", group))
         .expect("all devices of %s have its newest metadata", group)
         .build();
   }
@@ -58,7 +54,8 @@ record MaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .filter(device -> device.unusedBytes() >= context.extentBytes())
             .toList();
     if (grown.isEmpty()) {
-      return builder.noChange("%s already uses the full size of its devices".formatted(context.groupName()));
+      return builder.noChange(
+          "%s already uses the full size of its devices".formatted(context.groupName()));
     }
     builder.backUp();
     for (var device : grown) {
@@ -68,7 +65,9 @@ record MaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       builder
           .step(
               LvmStep.of(
-                  "resize physical volume " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
+                  "resize physical volume " + device.path(),
+                  LvmCommand.of("pvresize", device.path()),
+                  larger))
           .expect(
               "%s: up to %s more on %s",
               context.groupName(), HumanFormat.bytes(device.unusedBytes()), device.path());
@@ -80,8 +79,7 @@ record MaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
-          "cannot monitor %s: it is not an active thin pool or classic snapshot"
-              .formatted(name));
+          "cannot monitor %s: it is not an active thin pool or classic snapshot".formatted(name));
     }
     LvmChangeValidator.requireValidSnapshot(volume);
     if (!context.host().settings().monitoring()) {
@@ -127,6 +125,7 @@ record MaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private static LvmStep step(String title, String command, String... arguments) {
-    return LvmStep.of(title, LvmCommand.of(command, arguments), new StepCondition.CommandSucceeded());
+    return LvmStep.of(
+        title, LvmCommand.of(command, arguments), new StepCondition.CommandSucceeded());
   }
 }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// @param backups the text of the backups that the change names, by name
 /// @param version the host's LVM version; null if irrelevant to the change
 /// @param bootReference the boot-time UUID or label reference to the origin of a classic snapshot,
-///     if any
+///   if any
 /// @param layeredMounts the mount points to freeze for a snapshot: see
-///     [io.lumeo.lvm.inventory.LayeredMountFinder]
+///   [io.lumeo.lvm.inventory.LayeredMountFinder]
 public record PlanInputs(
     Map<String, VolumeContent> devices,
     Set<String> missingTools,

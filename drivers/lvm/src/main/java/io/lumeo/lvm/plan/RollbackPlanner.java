@@ -63,10 +63,13 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         builder.step(LvmVolumePlanner.removeStep(snapshot));
       }
     }
-    return builder.expect("%s has the content of %s", volume.fullName(), snapshot.fullName()).build();
+    return builder
+        .expect("%s has the content of %s", volume.fullName(), snapshot.fullName())
+        .build();
   }
 
-  private static boolean shouldMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot, RollBack change) {
+  private static boolean shouldMerge(
+      LogicalVolumeRow volume, LogicalVolumeRow snapshot, RollBack change) {
     return snapshot.origin().equals(volume.name())
         && (!snapshot.isThin() || !change.keepSnapshot() || volume.open().isYes());
   }
@@ -99,21 +102,25 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private void addSafetySnapshot(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String name) throws StorageSystemException {
+  private void addSafetySnapshot(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String name)
+      throws StorageSystemException {
     var naming = builder.newSnapshot(volume.uuid(), name, List.of());
     if (snapshot.isThin()) {
       LvmChangeValidator.checkPoolAcceptsSnapshot(context, volume);
-      builder.frozenStep(LvmSnapshotPlanner.thinSnapshotStep(context, volume.name(), naming, false, true));
+      builder.frozenStep(
+          LvmSnapshotPlanner.thinSnapshotStep(context, volume.name(), naming, false, true));
     } else {
       // The merge overwrites only the chunks that the snapshot holds, so a store of equal size
       // suffices.
       long extents = context.extents(snapshot.sizeBytes());
       context.checkFreeSpace(extents, List.of());
       LvmSnapshotPlanner.warnIfAmbiguousAtBoot(context, builder, volume);
-      builder.frozenStep(LvmSnapshotPlanner.classicSnapshotStep(context, volume, naming, extents, false));
+      builder.frozenStep(
+          LvmSnapshotPlanner.classicSnapshotStep(context, volume, naming, extents, false));
     }
     builder.expect(
-        "%s preserves the current content of %s", context.qualify(naming.storedName()), volume.fullName());
+        "%s preserves the current content of %s",
+        context.qualify(naming.storedName()), volume.fullName());
   }
 
   /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
@@ -121,7 +128,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (!snapshot.isThin()) {
       throw new Refused(
           ("cannot keep classic snapshot %s because the merge consumes it; roll back"
-              + " without keeping it, or copy it manually first")
+                  + " without keeping it, or copy it manually first")
               .formatted(snapshot.fullName()));
     }
     var merging = MERGING_NAME + context.id().shortId();
@@ -161,7 +168,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
   /// that undoing the plan loses no write.
-  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot) throws StorageSystemException {
+  private void replace(LogicalVolumeRow volume, LogicalVolumeRow snapshot)
+      throws StorageSystemException {
     var name = volume.fullName();
     var temporary = REPLACEMENT_NAME + context.id().shortId();
     LvmChangeValidator.requireNotInUse(volume);
@@ -207,7 +215,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
-  private LvmStep replacementStep(LogicalVolumeRow predecessor, String source, String name, boolean active) {
+  private LvmStep replacementStep(
+      LogicalVolumeRow predecessor, String source, String name, boolean active) {
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(LvmSnapshotPlanner.activationSkipOptions(active));
     if (predecessor.readOnly()) {
@@ -215,7 +224,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     arguments.addAll(List.of("-n", name));
     arguments.addAll(
-        LvmVolumePlanner.tagOptions(inheritedTags(predecessor), List.of(), context.qualify(source)));
+        LvmVolumePlanner.tagOptions(
+            inheritedTags(predecessor), List.of(), context.qualify(source)));
     return LvmVolumePlanner.createStep(
         context,
         "take the thin snapshot %s".formatted(context.qualify(name)),

@@ -2,8 +2,8 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.VolumeTags;
@@ -35,24 +35,30 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (!pool.segments().stream().allMatch(LvmSegmentRow::zeroes)) {
       throw new Refused(
           ("%1$s does not zero new blocks, so a replicated snapshot could expose deleted"
-              + " data; enable zeroing: lvchange --zero y %1$s")
+                  + " data; enable zeroing: lvchange --zero y %1$s")
               .formatted(pool.fullName()));
     }
   }
 
-  private ExecutablePlan<LvmStep> beginFull(BeginCopy change, NameAndTags copy, LogicalVolumeRow pool) {
+  private ExecutablePlan<LvmStep> beginFull(
+      BeginCopy change, NameAndTags copy, LogicalVolumeRow pool) {
     long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", copy.storedName()));
     arguments.addAll(LvmSnapshotPlanner.activationSkipOptions(true));
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, copy.tags()));
     arguments.add(pool.fullName());
     return builder
-        .step(LvmVolumePlanner.createStep(context, copy.storedName(), StepCondition.CreatedVolumeKind.THIN, arguments))
-        .expect("an empty thin volume %s of %s", context.qualify(copy.storedName()), HumanFormat.bytes(bytes))
+        .step(
+            LvmVolumePlanner.createStep(
+                context, copy.storedName(), StepCondition.CreatedVolumeKind.THIN, arguments))
+        .expect(
+            "an empty thin volume %s of %s",
+            context.qualify(copy.storedName()), HumanFormat.bytes(bytes))
         .build();
   }
 
-  private ExecutablePlan<LvmStep> beginIncremental(BeginCopy change, NameAndTags copy, String uuid) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> beginIncremental(BeginCopy change, NameAndTags copy, String uuid)
+      throws StorageSystemException {
     var base = context.volume(uuid);
     LvmChangeValidator.requireVisible(base);
     LvmChangeValidator.requireStable(base);
@@ -65,8 +71,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .affects(base)
         .step(LvmSnapshotPlanner.thinSnapshotStep(context, base.name(), copy, true, false))
-        .expect(
-            "a thin volume %s based on %s", context.qualify(copy.storedName()), base.fullName())
+        .expect("a thin volume %s based on %s", context.qualify(copy.storedName()), base.fullName())
         .build();
   }
 

@@ -3,9 +3,9 @@ package io.lumeo.lvm.plan;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmReport.VolumeGroup;
-import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.Collections;
 import java.util.Optional;
@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 /// conditions show how far a plan got. The journal stores them by record and component names.
 ///
 /// `group`, `volume` and `pool` are uuids. Together with `group`, `name` identifies the volume;
-/// otherwise it is only for messages. Except for [CommandSucceeded], conditions test state only, never
-/// command output.
+/// otherwise it is only for messages. Except for [CommandSucceeded], conditions test state only,
+/// never command output.
 public sealed interface StepCondition {
   /// Kinds of volume created.
   enum CreatedVolumeKind {
@@ -41,7 +41,8 @@ public sealed interface StepCondition {
   }
 
   /// The volume group contains a volume of that name and kind, created by that plan.
-  record Created(String group, String name, String run, CreatedVolumeKind kind) implements StepCondition {
+  record Created(String group, String name, String run, CreatedVolumeKind kind)
+      implements StepCondition {
     /// The volume so far, of any kind: a classic snapshot starts as a plain volume, and stays one
     /// if LVM is killed then.
     public Optional<LogicalVolumeRow> find(LvmHostState now) {
@@ -164,7 +165,10 @@ public sealed interface StepCondition {
       case MappingFillsVolume c ->
           is(
               lvm.volume(c.volume()),
-              v -> is(content.map(VolumeContent::unlocked), crypt -> crypt.endBytes() >= v.sizeBytes()));
+              v ->
+                  is(
+                      content.map(VolumeContent::unlocked),
+                      crypt -> crypt.endBytes() >= v.sizeBytes()));
       case Blank _ ->
           is(content, seen -> seen.type().isEmpty() && !seen.ambivalent() && !seen.mounted());
       case Encrypted _ -> is(content, VolumeContent::isEncrypted);
@@ -178,7 +182,9 @@ public sealed interface StepCondition {
       case ReadOnly c -> is(lvm.volume(c.volume()), LogicalVolumeRow::readOnly);
       case NotInUse c -> is(lvm.volume(c.volume()), v -> !v.open().isYes());
       case Merging c ->
-          is(lvm.group(c.group()), g -> g.volume(c.name()).map(LogicalVolumeRow::hidden).orElse(true));
+          is(
+              lvm.group(c.group()),
+              g -> g.volume(c.name()).map(LogicalVolumeRow::hidden).orElse(true));
       case Restorable c -> is(lvm.volume(c.volume()), v -> Restorable.test(lvm, v));
       case HasDevice c ->
           is(lvm.group(c.group()), g -> is(g.device(c.path()), device -> !device.missing()));
@@ -228,7 +234,8 @@ public sealed interface StepCondition {
               .formatted(c.name(), c.enabled() ? "fail immediately" : "wait for space");
       case HasProfile c -> "%s uses profile %s".formatted(c.name(), c.profile());
       case Monitored c -> "dmeventd monitors %s".formatted(c.name());
-      case HasVolumes c -> "the volume group contains the %d volumes of the backup".formatted(c.volumes().size());
+      case HasVolumes c ->
+          "the volume group contains the %d volumes of the backup".formatted(c.volumes().size());
       case CommandSucceeded _ -> "its command has succeeded";
     };
   }

@@ -13,9 +13,9 @@ import io.lumeo.storage.plan.Change.CreateThinPool;
 import io.lumeo.storage.plan.Change.ExtendPoolData;
 import io.lumeo.storage.plan.Change.ExtendPoolMetadata;
 import io.lumeo.storage.plan.Change.RepairPoolMetadata;
+import io.lumeo.storage.plan.Change.SetAutoExtend;
 import io.lumeo.storage.plan.Change.SetDiscards;
 import io.lumeo.storage.plan.Change.SetErrorIfNoSpace;
-import io.lumeo.storage.plan.Change.SetAutoExtend;
 import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +114,9 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
     var title = "create thin pool %s".formatted(context.qualify(change.name()));
-    builder.step(LvmVolumePlanner.createStep(context, title, change.name(), CreatedVolumeKind.POOL, arguments));
+    builder.step(
+        LvmVolumePlanner.createStep(
+            context, title, change.name(), CreatedVolumeKind.POOL, arguments));
   }
 
   private static List<String> profileOptions(@Nullable String profile) {
@@ -135,7 +137,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(List.of("--poolmetadata", context.qualify(metadataName)));
     arguments.addAll(profileOptions(change.profile()));
     arguments.add(pool);
-    var tags = new ArrayList<>(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
+    var tags =
+        new ArrayList<>(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
     tags.add(pool);
     builder
         .step(
@@ -144,7 +147,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                     LvmCommand.of("lvconvert", arguments),
                     new StepCondition.IsPool(context.groupUuid(), change.name()))
                 .withPreconditions(
-                    context.createdCondition(change.name(), CreatedVolumeKind.THICK), context.createdCondition(metadataName, CreatedVolumeKind.THICK))
+                    context.createdCondition(change.name(), CreatedVolumeKind.THICK),
+                    context.createdCondition(metadataName, CreatedVolumeKind.THICK))
                 .withUndo(LvmCommand.of("lvremove", "-y", pool)))
         .step(
             LvmStep.of(
@@ -183,7 +187,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           "%s: %d more extents for the metadata and its spare, which LVM also extends",
           context.groupName(), implied);
     }
-    var title = "extend the data of %s to %s".formatted(pool.fullName(), context.formatSize(extents));
+    var title =
+        "extend the data of %s to %s".formatted(pool.fullName(), context.formatSize(extents));
     return builder
         .backUp()
         .step(VolumeGrowthPlanner.extendStep(context, title, pool, extents))
@@ -196,7 +201,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
-  private long impliedMetadataExtents(LogicalVolumeRow pool, long dataExtents) throws StorageSystemException {
+  private long impliedMetadataExtents(LogicalVolumeRow pool, long dataExtents)
+      throws StorageSystemException {
     long chunk = VolumeUsageCalculator.chunkBytes(pool);
     if (chunk == 0) {
       return 0;
@@ -258,7 +264,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmStep.on(
                 pool,
-                "extend the metadata of %s to %s".formatted(pool.fullName(), context.formatSize(extents)),
+                "extend the metadata of %s to %s"
+                    .formatted(pool.fullName(), context.formatSize(extents)),
                 LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
                 new StepCondition.MetadataSizeAtLeast(pool.uuid(), pool.fullName(), size)))
         .expect(
@@ -278,7 +285,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
           ("%s has no spare large enough to repair the metadata of %s; free enough space in"
-              + " the volume group and run: lvconvert --repair %s")
+                  + " the volume group and run: lvconvert --repair %s")
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
@@ -303,7 +310,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .step(
             LvmStep.of(
                 "tag the old metadata",
-                LvmCommand.of("lvchange", LvmVolumePlanner.tagOptions(tags, List.of(), context.qualify(old))),
+                LvmCommand.of(
+                    "lvchange", LvmVolumePlanner.tagOptions(tags, List.of(), context.qualify(old))),
                 context.createdCondition(old, CreatedVolumeKind.THICK)))
         .expect("the metadata of %s is rebuilt from its readable parts", pool.fullName())
         .expect("the old metadata is kept in %s", context.qualify(old))
@@ -361,7 +369,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (pool.active() && (now.equals("ignore") || change.mode().equals("ignore"))) {
       throw new Refused(
           ("cannot turn discards on or off while %s is active; deactivate the pool and its"
-              + " volumes first")
+                  + " volumes first")
               .formatted(pool.fullName()));
     }
     return builder
@@ -377,7 +385,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmStep> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageSystemException {
+  ExecutablePlan<LvmStep> setErrorIfNoSpace(SetErrorIfNoSpace change)
+      throws StorageSystemException {
     var pool = pool(change.pool());
     var name = pool.fullName();
     builder.affects(pool);
@@ -410,12 +419,14 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (rule != null && !context.host().settings().monitoring()) {
       throw new Refused(
           ("LVM monitoring is disabled on this host, so %s would never be extended; set"
-              + " activation/monitoring to 1 in lvm.conf first")
+                  + " activation/monitoring to 1 in lvm.conf first")
               .formatted(pool.fullName()));
     }
     builder.affects(pool).backUp();
     var profile =
-        rule == null ? NEVER_EXTEND_PROFILE : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
+        rule == null
+            ? NEVER_EXTEND_PROFILE
+            : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
     var directory = context.host().settings().profileDirectory();
     builder
         .step(
@@ -447,7 +458,9 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect(
             "LVM extends %s by %d %% when it is %d %% full",
             pool.fullName(), rule.stepPercent(), rule.thresholdPercent())
-        .note("above %d %% usage, LVM rejects new thin volumes and snapshots", rule.thresholdPercent())
+        .note(
+            "above %d %% usage, LVM rejects new thin volumes and snapshots",
+            rule.thresholdPercent())
         .build();
   }
 
@@ -459,7 +472,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             || rule.stepPercent() > 1000)) {
       throw new Refused(
           ("the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d"
-              + " %% and %d %%")
+                  + " %% and %d %%")
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
   }

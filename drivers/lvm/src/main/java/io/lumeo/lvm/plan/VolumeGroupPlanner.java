@@ -46,7 +46,8 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private void checkAddable(String path) throws StorageSystemException {
     for (var group : context.host().report().groups()) {
       if (group.device(path).isPresent()) {
-        throw new Refused("%s already belongs to volume group %s".formatted(path, group.group().name()));
+        throw new Refused(
+            "%s already belongs to volume group %s".formatted(path, group.group().name()));
       }
     }
     var unowned =
@@ -54,7 +55,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (unowned.stream().anyMatch(device -> !device.group().isEmpty())) {
       throw new Refused(
           ("%s belongs to a volume group whose metadata is missing; reattach that group's"
-              + " other devices")
+                  + " other devices")
               .formatted(path));
     }
     LvmChangeValidator.requireNoDuplicates(context.host(), unowned);
@@ -68,12 +69,13 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireBlankDevice(path, content);
   }
 
-  ExecutablePlan<LvmStep> restoreMetadata(RestoreGroupMetadata change) throws StorageSystemException {
+  ExecutablePlan<LvmStep> restoreMetadata(RestoreGroupMetadata change)
+      throws StorageSystemException {
     LvmNameValidator.checkFile(change.backup());
     if (context.hasThinPools()) {
       throw new Refused(
           ("%s has thin pools, which would fail to start because a restore does not cover"
-              + " their own metadata; restore from the trash instead")
+                  + " their own metadata; restore from the trash instead")
               .formatted(context.groupName()));
     }
     var text = context.inputs().backups().get(change.backup());
@@ -97,7 +99,8 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             LvmStep.of(
                 "restore the metadata of %s".formatted(context.groupName()),
                 LvmCommand.of("vgcfgrestore", "-f", file, context.groupName()),
-                new StepCondition.HasVolumes(context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
+                new StepCondition.HasVolumes(
+                    context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
         .expect("%s: the volumes of sequence %d", context.groupName(), backup.sequence())
         .expect("restored as inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
         .note(
@@ -126,7 +129,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       if (backedUp == null) {
         throw new Refused(
             ("%s was created after the backup and may overlap the restored volumes;"
-                + " restoring would remove it")
+                    + " restoring would remove it")
                 .formatted(volume.fullName()));
       }
       if (backedUp.extents() < context.extents(volume.sizeBytes())) {
@@ -134,17 +137,20 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             "%s has been extended since the backup; restoring would truncate it"
                 .formatted(volume.fullName()));
       }
-      if (!backedUp.locations().equals(SegmentLocationFormatter.of(volume, context.group().devices()))) {
+      if (!backedUp
+          .locations()
+          .equals(SegmentLocationFormatter.of(volume, context.group().devices()))) {
         throw new Refused(
             ("%s was moved since the backup, for example by pvmove; restoring would map it"
-                + " to stale data")
+                    + " to stale data")
                 .formatted(volume.fullName()));
       }
     }
     var devices = new TreeSet<String>();
     context.group().devices().forEach(device -> devices.add(device.uuid()));
     if (!devices.equals(new TreeSet<>(backup.devices()))) {
-      throw new Refused("the devices of %s have changed since %s was created".formatted(group, name));
+      throw new Refused(
+          "the devices of %s have changed since %s was created".formatted(group, name));
     }
   }
 }

@@ -8,9 +8,9 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.plan.Change.ExtendVolume;
+import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.Change.GrowFileSystem;
 import io.lumeo.storage.plan.Change.Trim;
-import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.ExecutablePlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,8 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   ExecutablePlan<LvmStep> extend(ExtendVolume change) throws StorageSystemException {
     var volume = requireGrowable(change.volume());
-    LvmChangeValidator.requireNoShrink(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
+    LvmChangeValidator.requireNoShrink(
+        context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
     builder.affects(volume);
     boolean withFileSystem = growsFileSystem(volume, change.fileSystem());
     long now = context.extents(volume.sizeBytes());
@@ -73,8 +74,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireStable(volume);
     if (volume.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot; extend its store instead"
-              .formatted(volume.fullName()));
+          "%s is a classic snapshot; extend its store instead".formatted(volume.fullName()));
     }
     return volume;
   }
@@ -89,17 +89,22 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private void extendTo(LogicalVolumeRow volume, long extents, long wantedBytes, ExtentRequirement demand) {
+  private void extendTo(
+      LogicalVolumeRow volume, long extents, long wantedBytes, ExtentRequirement demand) {
     var name = volume.fullName();
     var title = "extend %s to %s".formatted(name, context.formatSize(extents));
     builder
         .backUp()
         .step(extendStep(context, title, volume, extents))
-        .expect("%s: %s → %s", name, HumanFormat.bytes(volume.sizeBytes()), context.formatSize(extents));
+        .expect(
+            "%s: %s → %s",
+            name, HumanFormat.bytes(volume.sizeBytes()), context.formatSize(extents));
     if (demand.physicalExtents() > 0) {
       builder.expect(
           "%s: %d extents (%s) taken",
-          context.groupName(), demand.physicalExtents(), context.formatSize(demand.physicalExtents()));
+          context.groupName(),
+          demand.physicalExtents(),
+          context.formatSize(demand.physicalExtents()));
     }
     if (extents * context.extentBytes() != wantedBytes) {
       builder.note("rounded up to whole extents and stripes: %s", context.formatSize(extents));
@@ -108,16 +113,19 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
-  static LvmStep extendStep(LvmPlanContext context, String title, LogicalVolumeRow volume, long extents) {
+  static LvmStep extendStep(
+      LvmPlanContext context, String title, LogicalVolumeRow volume, long extents) {
     return LvmStep.on(
         volume,
         title,
         LvmCommand.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
-        new StepCondition.SizeAtLeast(volume.uuid(), volume.fullName(), extents * context.extentBytes()));
+        new StepCondition.SizeAtLeast(
+            volume.uuid(), volume.fullName(), extents * context.extentBytes()));
   }
 
   /// The volume has the wanted size; its file system may not.
-  private ExecutablePlan<LvmStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem) throws StorageSystemException {
+  private ExecutablePlan<LvmStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem)
+      throws StorageSystemException {
     if (withFileSystem && !fileSystemFillsVolume(volume)) {
       contentGrowthSteps(volume, false).forEach(builder::step);
       return builder
@@ -140,14 +148,16 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private boolean fileSystemFillsVolume(LogicalVolumeRow volume) {
-    return new StepCondition.FileSystemFills(volume.uuid(), volume.fullName()).holds(context.host());
+    return new StepCondition.FileSystemFills(volume.uuid(), volume.fullName())
+        .holds(context.host());
   }
 
   /// The steps that grow the dm-crypt mapping, if any, and then the file system.
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
-  private List<LvmStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger) throws StorageSystemException {
+  private List<LvmStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger)
+      throws StorageSystemException {
     if (!volume.active()) {
       throw new Refused(
           "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
@@ -165,7 +175,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (content.ambivalent() || !isGrowable(content.type())) {
       throw new Refused(
           ("%s contains %s, which Lumeo cannot grow; extend the volume only, and grow its"
-              + " content manually")
+                  + " content manually")
               .formatted(volume.fullName(), describe(content)));
     }
     if (volume.readOnly() || content.mountedReadOnly()) {
@@ -176,15 +186,18 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var steps = new ArrayList<LvmStep>();
     var unlocked = content.unlocked();
     if (unlocked != null && (larger || !mappingFillsVolume(volume))) {
-      LvmChangeValidator.requireTool(context.inputs(), EncryptionPlanner.TOOL, EncryptionPlanner.TOOL);
+      LvmChangeValidator.requireTool(
+          context.inputs(), EncryptionPlanner.TOOL, EncryptionPlanner.TOOL);
       steps.add(EncryptionPlanner.resizeStep(volume, unlocked));
     }
-    steps.addAll(content.type().equals("xfs") ? xfsSteps(volume, content) : extSteps(volume, content));
+    steps.addAll(
+        content.type().equals("xfs") ? xfsSteps(volume, content) : extSteps(volume, content));
     return steps;
   }
 
   private boolean mappingFillsVolume(LogicalVolumeRow volume) {
-    return new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()).holds(context.host());
+    return new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName())
+        .holds(context.host());
   }
 
   private static boolean isGrowable(String type) {
@@ -200,17 +213,18 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
   /// of xfs_growfs do not find it from inside another mount namespace.
-  private List<LvmStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content) throws StorageSystemException {
+  private List<LvmStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
+      throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
-          "the XFS on %s can only grow while mounted; mount it first"
-              .formatted(volume.fullName()));
+          "the XFS on %s can only grow while mounted; mount it first".formatted(volume.fullName()));
     }
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
   }
 
-  private List<LvmStep> extSteps(LogicalVolumeRow volume, VolumeContent content) throws StorageSystemException {
+  private List<LvmStep> extSteps(LogicalVolumeRow volume, VolumeContent content)
+      throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
     var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
@@ -227,11 +241,13 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .withSuccessCodes(0, 1)
             .withTimeout(LvmStep.LONG_TIMEOUT);
     if (unlocked != null) {
-      return List.of(check, growth); // the mapping keeps the volume open; e2fsck checks the mapped device
+      return List.of(
+          check, growth); // the mapping keeps the volume open; e2fsck checks the mapped device
     }
     LvmChangeValidator.requireNotInUse(volume);
     return List.of(
-        check.withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName())), growth);
+        check.withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName())),
+        growth);
   }
 
   private static LvmStep fileSystemStep(LogicalVolumeRow volume, List<String> arguments) {
@@ -250,20 +266,16 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireTool(context.inputs(), "fstrim", "util-linux");
     var content = context.content(volume);
     if (!content.mounted()) {
-      throw new Refused(
-          "cannot trim %s: it is not mounted"
-              .formatted(volume.fullName()));
+      throw new Refused("cannot trim %s: it is not mounted".formatted(volume.fullName()));
     }
     if (content.mountedReadOnly()) {
-      throw new Refused(
-          "cannot trim %s: it is mounted read-only"
-              .formatted(volume.fullName()));
+      throw new Refused("cannot trim %s: it is mounted read-only".formatted(volume.fullName()));
     }
     var unlocked = content.unlocked();
     if (unlocked != null && !unlocked.discards()) {
       throw new Refused(
           ("%s was unlocked without discards, so a trim would free nothing; enable them:"
-              + " cryptsetup refresh --allow-discards %s")
+                  + " cryptsetup refresh --allow-discards %s")
               .formatted(volume.fullName(), unlocked.name()));
     }
     var pool = context.group().volume(volume.pool());

@@ -27,8 +27,8 @@ public final class DmStatusParser {
       int colon = line.indexOf(": ");
       if (colon > 0) {
         parseLine(line.substring(colon + 2))
-            .ifPresent(
-                status -> found.merge(line.substring(0, colon), status, DmStatusParser::moreSpecific));
+            .ifPresent(status ->
+                found.merge(line.substring(0, colon), status, DmStatusParser::moreSpecific));
       }
     }
     return found;

@@ -13,7 +13,7 @@ public sealed interface DmTargetStatus {
   /// @param metadataSnapshotHeld whether the pool's single metadata snapshot is reserved
   /// @param flags the remaining status tokens
   /// @param layered whether the device is the hidden `-tpool` layer, which LVM adds with its first
-  ///     thin volume
+  ///   thin volume
   record ThinPool(
       long transactionId,
       long metadataUsedBlocks,

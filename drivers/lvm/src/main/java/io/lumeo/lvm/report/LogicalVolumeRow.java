@@ -284,7 +284,8 @@ public record LogicalVolumeRow(LvmReportRow row, List<LvmSegmentRow> segments, S
     boolean hasOrigin =
         !originUuid().isEmpty() || (role().contains("thinsnapshot") && !isReplacement());
     boolean isAtRest = readOnly() || (skipsActivation() && !open().isYes());
-    return hasOrigin && (tags.contains(VolumeTags.MANAGED) || isAtRest || LvmHealthEvaluator.isMerging(this));
+    return hasOrigin
+        && (tags.contains(VolumeTags.MANAGED) || isAtRest || LvmHealthEvaluator.isMerging(this));
   }
 
   /// Whether it has classic snapshots: then it cannot be extended while active.

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 /// @param groups the volume groups
 /// @param freeDevices physical volumes that belong to no group
 /// @param messages LVM's warnings and errors, one line each
-public record LvmReport(List<VolumeGroup> groups, List<PhysicalVolumeRow> freeDevices, List<String> messages) {
+public record LvmReport(
+    List<VolumeGroup> groups, List<PhysicalVolumeRow> freeDevices, List<String> messages) {
   public LvmReport {
     groups = List.copyOf(groups);
     freeDevices = List.copyOf(freeDevices);
@@ -19,7 +20,8 @@ public record LvmReport(List<VolumeGroup> groups, List<PhysicalVolumeRow> freeDe
   }
 
   /// A volume group with its devices and all its volumes, hidden ones too.
-  public record VolumeGroup(VolumeGroupRow group, List<PhysicalVolumeRow> devices, List<LogicalVolumeRow> volumes) {
+  public record VolumeGroup(
+      VolumeGroupRow group, List<PhysicalVolumeRow> devices, List<LogicalVolumeRow> volumes) {
     public VolumeGroup {
       devices = List.copyOf(devices);
       volumes = List.copyOf(volumes);

@@ -190,7 +190,8 @@ public final class LvmReportParser {
     return List.copyOf(byUuid.values());
   }
 
-  private static List<LogicalVolumeRow> volumes(List<LvmReportRow> volumes, List<LvmReportRow> segments) {
+  private static List<LogicalVolumeRow> volumes(
+      List<LvmReportRow> volumes, List<LvmReportRow> segments) {
     var bySegment = new HashMap<String, List<LvmSegmentRow>>();
     for (var segment : segments) {
       bySegment

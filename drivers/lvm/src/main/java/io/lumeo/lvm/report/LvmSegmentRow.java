@@ -73,7 +73,8 @@ public record LvmSegmentRow(LvmReportRow row) {
         .map(AREA::matcher)
         .filter(area -> area.matches())
         .map(area ->
-            new ExtentRange(area.group(1), Long.parseLong(area.group(2)), sizeExtents() / devices.size()))
+            new ExtentRange(
+                area.group(1), Long.parseLong(area.group(2)), sizeExtents() / devices.size()))
         .toList();
   }
 }

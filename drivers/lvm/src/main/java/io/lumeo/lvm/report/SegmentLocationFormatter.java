@@ -36,7 +36,7 @@ public final class SegmentLocationFormatter {
   }
 
   /// @param type the segment type. Backups store `linear` as one stripe, and append features after
-  ///     a `+`
+  ///   a `+`
   static String segment(String start, String count, String type, List<String> areas) {
     var kind = type.replaceFirst("\\+.*", "").replace("linear", "striped");
     return "%s+%s %s %s".formatted(start, count, kind, String.join(" ", areas));

@@ -20,7 +20,8 @@ final class DeviceStream {
   private final FutureTask<String> command;
   private long position;
 
-  private DeviceStream(HostCommandRunner host, Pipe pipe, FutureTask<String> command, long position) {
+  private DeviceStream(
+      HostCommandRunner host, Pipe pipe, FutureTask<String> command, long position) {
     this.host = host;
     this.pipe = pipe;
     this.command = command;

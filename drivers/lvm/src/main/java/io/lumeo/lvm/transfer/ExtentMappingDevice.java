@@ -6,8 +6,8 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.plan.LvmStep;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.PaddedDigest;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -20,8 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// It is padded with zero targets, which take no space. Otherwise udev could confuse it with the
 /// volume's file system and mount it by uuid.
 final class ExtentMappingDevice implements VolumeRangeChannel {
-  private static final int LEADING_SECTORS = PaddedDigest.LEADING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
-  private static final int TRAILING_SECTORS = PaddedDigest.TRAILING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
+  private static final int LEADING_SECTORS =
+      PaddedDigest.LEADING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
+  private static final int TRAILING_SECTORS =
+      PaddedDigest.TRAILING_PAD_BYTES / UnitFormat.SECTOR_BYTES;
   private static final String DD_BLOCK_SIZE = "bs=1048576";
 
   private final HostCommandRunner host;
@@ -65,7 +67,8 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
     long at = LEADING_SECTORS;
     for (var part : parts) {
       // Rounding would transfer the wrong bytes, yet the checksums at both ends could still match.
-      if (part.offset() % UnitFormat.SECTOR_BYTES != 0 || part.lengthBytes() % UnitFormat.SECTOR_BYTES != 0) {
+      if (part.offset() % UnitFormat.SECTOR_BYTES != 0
+          || part.lengthBytes() % UnitFormat.SECTOR_BYTES != 0) {
         throw new IllegalArgumentException(part + " is not sector-aligned");
       }
       long sectors = part.lengthBytes() / UnitFormat.SECTOR_BYTES;
@@ -174,7 +177,8 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   @Override
   public byte[] digest() throws StorageSystemException {
     closeStreams();
-    var checksum = host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(LvmStep.LONG_TIMEOUT));
+    var checksum =
+        host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(LvmStep.LONG_TIMEOUT));
     return HexFormat.of().parseHex(checksum.split(" ", 2)[0]);
   }
 

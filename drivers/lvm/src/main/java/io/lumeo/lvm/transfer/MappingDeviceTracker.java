@@ -7,8 +7,8 @@ import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
-import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.StateFileWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,12 +17,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Tracks open [ExtentMappingDevice] by a marker file and a lock each, so that devices of killed processes
-/// are found and removed: they would invisibly keep a snapshot open.
+/// Tracks open [ExtentMappingDevice] by a marker file and a lock each, so that devices of killed
+/// processes are found and removed: they would invisibly keep a snapshot open.
 ///
-/// @param markerDirectory the directory of the markers, each named as its device and naming the volume to
-///   deactivate afterwards
-public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory, PoolLockManager locks, VolumeActivator activator) {
+/// @param markerDirectory the directory of the markers, each named as its device and naming the
+///   volume to deactivate afterwards
+public record MappingDeviceTracker(
+    HostCommandRunner host,
+    Path markerDirectory,
+    PoolLockManager locks,
+    VolumeActivator activator) {
   private static final String PREFIX = "lumeo-parts-";
 
   /// A volume that is active only while parts of it are open.
@@ -43,7 +47,11 @@ public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory,
   ///
   /// @throws StorageSystemException if the marker, the activation or the mapping fails
   public VolumeRangeChannel open(
-      PlanId id, String device, Optional<InactiveVolume> inactive, List<VolumeRange> parts, boolean writable)
+      PlanId id,
+      String device,
+      Optional<InactiveVolume> inactive,
+      List<VolumeRange> parts,
+      boolean writable)
       throws StorageSystemException {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
     var held = locks.acquire(name, "parts of " + device);
@@ -116,7 +124,8 @@ public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory,
       writeMarker(name, Optional.empty());
       host.expectSuccess(
           HostCommand.of("dmsetup", "create", name, "--readonly")
-              .withInput("0 " + sizeBytes / UnitFormat.SECTOR_BYTES + " linear " + device + " 0\n"));
+              .withInput(
+                  "0 " + sizeBytes / UnitFormat.SECTOR_BYTES + " linear " + device + " 0\n"));
       return reader.read("/dev/mapper/" + name);
     }
   }
@@ -143,7 +152,8 @@ public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory,
       }
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageSystemException.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
+      throw new StorageSystemException.Refused(
+          "cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
     locks.delete(name);
   }
@@ -182,7 +192,8 @@ public record MappingDeviceTracker(HostCommandRunner host, Path markerDirectory,
     try (var files = Files.list(markerDirectory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
-      throw new StorageSystemException.Refused("cannot read %s: %s".formatted(markerDirectory, e.getMessage()));
+      throw new StorageSystemException.Refused(
+          "cannot read %s: %s".formatted(markerDirectory, e.getMessage()));
     }
   }
 }

@@ -22,7 +22,8 @@ import java.time.Duration;
 ///
 /// @param markerDirectory holds the marker files
 /// @param locks allow one reader per pool, as each would release the other's snapshot
-public record MetadataSnapshotManager(HostCommandRunner host, Path markerDirectory, PoolLockManager locks) {
+public record MetadataSnapshotManager(
+    HostCommandRunner host, Path markerDirectory, PoolLockManager locks) {
   /// A pool stops when its metadata is full. LVM also rejects thin snapshots above this usage.
   private static final int MAX_METADATA_PERCENT = 75;
 
@@ -77,7 +78,8 @@ public record MetadataSnapshotManager(HostCommandRunner host, Path markerDirecto
   /// Its snapshot may be filling the metadata, so it is released before the space check.
   ///
   /// @throws StorageSystemException.Refused if the pool has too little free metadata space
-  <T> T withSnapshot(LvmHostState state, LogicalVolumeRow pool, MetadataReader<T> reader) throws StorageSystemException {
+  <T> T withSnapshot(LvmHostState state, LogicalVolumeRow pool, MetadataReader<T> reader)
+      throws StorageSystemException {
     var device = pool.deviceName();
     var marker = markerDirectory.resolve(pool.uuid());
     try (var _ = locks.acquire(pool.uuid(), lockDescription(pool))) {
@@ -106,18 +108,20 @@ public record MetadataSnapshotManager(HostCommandRunner host, Path markerDirecto
     return pool.metadataPercent().orElse(0) > MAX_METADATA_PERCENT;
   }
 
-  private static void checkFreeSpace(LvmHostState state, LogicalVolumeRow pool) throws StorageSystemException.Refused {
+  private static void checkFreeSpace(LvmHostState state, LogicalVolumeRow pool)
+      throws StorageSystemException.Refused {
     LvmChangeValidator.requireHealthyPool(state, pool);
     if (isTooFull(pool)) {
       throw new StorageSystemException.Refused(
           ("the metadata of %s is more than %d %% full and could fill up while it is read;"
-              + " extend it first")
+                  + " extend it first")
               .formatted(pool.fullName(), MAX_METADATA_PERCENT));
     }
   }
 
   private static HostCommand message(String device, String text) {
-    return HostCommand.of("dmsetup", "message", device + "-tpool", "0", text).withTimeout(MESSAGE_TIMEOUT);
+    return HostCommand.of("dmsetup", "message", device + "-tpool", "0", text)
+        .withTimeout(MESSAGE_TIMEOUT);
   }
 
   /// Also runs on an interrupted thread, or the snapshot would leak.
@@ -137,8 +141,7 @@ public record MetadataSnapshotManager(HostCommandRunner host, Path markerDirecto
       StateFileWriter.write(marker, "");
     } catch (IOException e) {
       throw new StorageSystemException.Refused(
-          "cannot read the pool metadata: cannot write %s: %s"
-              .formatted(marker, e.getMessage()));
+          "cannot read the pool metadata: cannot write %s: %s".formatted(marker, e.getMessage()));
     }
   }
 
@@ -146,7 +149,8 @@ public record MetadataSnapshotManager(HostCommandRunner host, Path markerDirecto
     try {
       Files.deleteIfExists(marker);
     } catch (IOException e) {
-      throw new StorageSystemException.Refused("cannot remove %s: %s".formatted(marker, e.getMessage()));
+      throw new StorageSystemException.Refused(
+          "cannot remove %s: %s".formatted(marker, e.getMessage()));
     }
   }
 }

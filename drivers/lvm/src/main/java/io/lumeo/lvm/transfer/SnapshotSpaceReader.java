@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 
 /// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
 /// metadata snapshot.
-public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManager metadataSnapshots) {
+public record SnapshotSpaceReader(
+    HostCommandRunner host, MetadataSnapshotManager metadataSnapshots) {
   /// Short, as the metadata snapshot pins the pool's metadata blocks.
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
@@ -36,7 +37,8 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
   /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
   /// @throws StorageSystemException.Refused if the pool has too little free metadata space
-  public List<SnapshotSpace> read(LvmHostState state, String poolUuid) throws StorageSystemException {
+  public List<SnapshotSpace> read(LvmHostState state, String poolUuid)
+      throws StorageSystemException {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
         if (pool.uuid().equals(poolUuid) && pool.isThinPool() && pool.active()) {
@@ -53,7 +55,8 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
     return List.of();
   }
 
-  private List<SnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin) throws StorageSystemException {
+  private List<SnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin)
+      throws StorageSystemException {
     var unique = readExclusiveBytes(metadata);
     var successors = successors(thin);
     var spaces = new ArrayList<SnapshotSpace>();
@@ -69,7 +72,8 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
           // After one timeout, skip the rest.
           deltas = ending.isPresent() ? deltas : 0;
         }
-        spaces.add(new SnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
+        spaces.add(
+            new SnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
       }
     }
     return spaces;
@@ -79,7 +83,8 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
   /// once; volumes of inactive pools are omitted.
   ///
   /// @throws StorageSystemException if the metadata cannot be read or the operation is cancelled
-  public Map<String, Long> exclusiveBytes(LvmHostState state, Set<String> uuids, ProgressMonitor progress)
+  public Map<String, Long> exclusiveBytes(
+      LvmHostState state, Set<String> uuids, ProgressMonitor progress)
       throws StorageSystemException {
     var bytes = new HashMap<String, Long>();
     for (var group : state.report().groups()) {
@@ -88,16 +93,20 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
           .filter(row -> !row.isThin())
           .forEach(row -> bytes.put(row.uuid(), row.sizeBytes()));
       var byPool =
-          wanted.stream().filter(LogicalVolumeRow::isThin).collect(Collectors.groupingBy(LogicalVolumeRow::pool));
+          wanted.stream()
+              .filter(LogicalVolumeRow::isThin)
+              .collect(Collectors.groupingBy(LogicalVolumeRow::pool));
       for (var pool : group.volumes()) {
         var thin = byPool.get(pool.name());
         if (thin != null && pool.active()) {
           progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
           if (progress.isCancelled()) {
-            throw new StorageSystemException.Cancelled("counting was stopped before " + pool.fullName());
+            throw new StorageSystemException.Cancelled(
+                "counting was stopped before " + pool.fullName());
           }
           bytes.putAll(
-              metadataSnapshots.withSnapshot(state, pool, metadata -> exclusiveBytes(metadata, thin)));
+              metadataSnapshots.withSnapshot(
+                  state, pool, metadata -> exclusiveBytes(metadata, thin)));
         }
       }
     }
@@ -125,7 +134,8 @@ public record SnapshotSpaceReader(HostCommandRunner host, MetadataSnapshotManage
   private static List<LogicalVolumeRow> oldestFirst(List<LogicalVolumeRow> thin) {
     return thin.stream()
         .filter(volume -> hasKnownOrigin(volume) && volume.createdAt() != null)
-        .sorted(Comparator.comparing(LogicalVolumeRow::createdAt).thenComparing(LogicalVolumeRow::uuid))
+        .sorted(
+            Comparator.comparing(LogicalVolumeRow::createdAt).thenComparing(LogicalVolumeRow::uuid))
         .toList();
   }
 

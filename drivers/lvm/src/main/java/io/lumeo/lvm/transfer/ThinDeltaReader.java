@@ -19,13 +19,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param metadataSnapshots keeps the metadata readable
 public record ThinDeltaReader(
-    HostCommandRunner host, MetadataSnapshotManager metadataSnapshots, MappingDeviceTracker mappingDevices) {
+    HostCommandRunner host,
+    MetadataSnapshotManager metadataSnapshots,
+    MappingDeviceTracker mappingDevices) {
   /// Returns the ranges in which a thin snapshot differs from another in its pool.
   ///
   /// @param snapshot the snapshot's uuid
   /// @param base the other uuid, or null to compare with an empty volume
-  /// @throws StorageSystemException if they are not thin volumes of one pool, or its metadata cannot be
-  ///     read
+  /// @throws StorageSystemException if they are not thin volumes of one pool, or its metadata
+  ///   cannot be read
   public SnapshotDelta between(LvmPlanContext context, String snapshot, @Nullable String base)
       throws StorageSystemException {
     var first = context.volume(snapshot);
@@ -50,7 +52,9 @@ public record ThinDeltaReader(
           pool,
           metadata ->
               host.expectSuccess(
-                  command(metadata, thinId(first), thinId(second)).withTimeout(LvmStep.SHORT_TIMEOUT).withSink(parser)));
+                  command(metadata, thinId(first), thinId(second))
+                      .withTimeout(LvmStep.SHORT_TIMEOUT)
+                      .withSink(parser)));
     }
     var delta = parser.delta();
     return new SnapshotDelta(
@@ -62,13 +66,16 @@ public record ThinDeltaReader(
   /// cannot reserve a metadata snapshot.
   ///
   /// @throws StorageSystemException if the volume cannot be replicated or `thin_dump` fails
-  public List<VolumeRange> inherited(LvmPlanContext context, String snapshot) throws StorageSystemException {
+  public List<VolumeRange> inherited(LvmPlanContext context, String snapshot)
+      throws StorageSystemException {
     var volume = context.volume(snapshot);
     LvmChangeValidator.requireCopyable(context, volume);
     var pool = context.volume(volume.poolUuid());
     // A device that has replaced the original in a rollback inherited its modifications too.
     boolean isReplacement = volume.tags().contains(VolumeTags.identity(snapshot));
-    if (isReplacement || context.host().isReadOnly(pool) || MetadataSnapshotManager.isTooFull(pool)) {
+    if (isReplacement
+        || context.host().isReadOnly(pool)
+        || MetadataSnapshotManager.isTooFull(pool)) {
       return List.of();
     }
     var parser = new ThinDumpParser();
@@ -110,7 +117,11 @@ public record ThinDeltaReader(
 
   /// A read-only pool cannot reserve a metadata snapshot, and needs none while it stays read-only.
   private void compareInPlace(
-      LvmPlanContext context, LogicalVolumeRow pool, long first, long second, ThinDeltaParser parser)
+      LvmPlanContext context,
+      LogicalVolumeRow pool,
+      long first,
+      long second,
+      ThinDeltaParser parser)
       throws StorageSystemException {
     mappingDevices.throughMapping(
         context.id(),

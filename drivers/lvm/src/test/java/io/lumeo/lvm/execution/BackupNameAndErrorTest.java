@@ -22,7 +22,8 @@ class BackupNameAndErrorTest {
 
   @Test
   void backupNamesRoundTrip() {
-    var name = new MetadataBackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
+    var name =
+        new MetadataBackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
     assertThat(name.fileName()).startsWith("vg-1.x.00000012.extend-volume.").endsWith(".vg");
     assertThat(MetadataBackupName.parse(name.fileName())).contains(name);
     assertThat(MetadataBackupName.parse("notes.txt")).isEmpty();
@@ -36,7 +37,8 @@ class BackupNameAndErrorTest {
     for (int i = 0; i < 30; i++) {
       var age = Duration.ofHours(random.nextInt(24 * 60));
       var id = PlanId.generate(NOW.minus(age), random);
-      names.add(new MetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
+      names.add(
+          new MetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
     }
     names.add("mine.vg");
     var expired = MetadataBackupName.expired(names, "vg", kept, days, NOW);
@@ -48,7 +50,8 @@ class BackupNameAndErrorTest {
     assertThat(expired.isEmpty() || ours.size() >= kept).isTrue();
     var horizon = NOW.minus(Duration.ofDays(days));
     assertThat(expired)
-        .allMatch(name -> MetadataBackupName.parse(name).orElseThrow().plan().timestamp().isBefore(horizon));
+        .allMatch(name ->
+            MetadataBackupName.parse(name).orElseThrow().plan().timestamp().isBefore(horizon));
   }
 
   @Test
@@ -71,14 +74,20 @@ class BackupNameAndErrorTest {
         "  Cannot create new thin volume, free space in thin pool vg/p reached threshold.",
         StorageSystemException.OutOfSpace.class,
         "extend the thin pool");
-    check("  Volume group \"x\" not found", StorageSystemException.NotFound.class, "rescan the host");
+    check(
+        "  Volume group \"x\" not found", StorageSystemException.NotFound.class, "rescan the host");
     check(
         "  Snapshot origin volumes can be resized only while inactive: try lvchange -an.",
         StorageSystemException.Refused.class,
         "remove its snapshots");
-    check("  Unable to merge invalidated snapshot LV vg/s.", StorageSystemException.Refused.class, "lost");
     check(
-        "  Logical volume vg/a contains a filesystem in use.", StorageSystemException.Busy.class, "close");
+        "  Unable to merge invalidated snapshot LV vg/s.",
+        StorageSystemException.Refused.class,
+        "lost");
+    check(
+        "  Logical volume vg/a contains a filesystem in use.",
+        StorageSystemException.Busy.class,
+        "close");
     check(
         "Do you really want to? [y/n]: [n]\n  Aborted.",
         StorageSystemException.CommandFailed.class,
@@ -109,7 +118,8 @@ class BackupNameAndErrorTest {
     }
   }
 
-  private static void check(String said, Class<? extends StorageSystemException> type, String message) {
+  private static void check(
+      String said, Class<? extends StorageSystemException> type, String message) {
     var failure = LvmError.failure(said, "extend vg/a", said.strip(), 4 << 20);
     assertThat(failure).isInstanceOf(type);
     assertThat(failure.getMessage()).contains("extend vg/a").doesNotContain("\n");

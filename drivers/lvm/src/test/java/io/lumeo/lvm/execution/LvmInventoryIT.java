@@ -3,18 +3,18 @@ package io.lumeo.lvm.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.lvm.LvmDriverConfig;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.CommandTranscript;
-import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.LvmTools;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -62,7 +62,8 @@ class LvmInventoryIT {
     var reader = new LvmStateReader(commands, InstantSource.fixed(Instant.EPOCH));
     var state = reader.readInDetail();
     ExampleHost.check(state);
-    ExampleHost.checkSamples(state, new LvmStateReader(commands, InstantSource.system()).usage(state));
+    ExampleHost.checkSamples(
+        state, new LvmStateReader(commands, InstantSource.system()).usage(state));
     assertThat(reader.version().isAtLeast(2, 3, 16)).isTrue();
     if (System.getProperty("rewrite", "").equals("true")) {
       transcript.write(CommandTranscript.fileOfLvmHost(recording));

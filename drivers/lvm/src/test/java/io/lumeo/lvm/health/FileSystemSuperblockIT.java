@@ -60,6 +60,9 @@ class FileSystemSuperblockIT {
         .hasSize(20)
         .allSatisfy((question, span) -> assertThat(span).isEqualTo(8L << 20));
     assertThat(heads.executed()).hasSize(1);
-    assertThat(CommandAllowlist.allows(FileSystemSuperblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
+    assertThat(
+            CommandAllowlist.allows(
+                FileSystemSuperblock.command(List.of("/dev/vg/a", "/dev/vg/b"))))
+        .isTrue();
   }
 }

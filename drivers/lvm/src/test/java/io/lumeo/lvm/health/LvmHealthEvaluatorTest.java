@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.lvm.inventory.LvmSettings;
-import io.lumeo.lvm.report.VolumeGroupRow;
-import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.lvm.report.LvmReportRow;
-import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.lvm.report.DmStatusParser;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.StorageCapability;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmReportRow;
+import io.lumeo.lvm.report.LvmSegmentRow;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HealthStatus.State;
@@ -66,7 +66,9 @@ class LvmHealthEvaluatorTest {
   @Test
   void aPoolThatIsNotActiveIsNotKnown() {
     assertSays(
-        LvmHealthEvaluator.ofPool(volume(Map.of("lv_name", "p")), null), State.UNKNOWN, "activate-volume");
+        LvmHealthEvaluator.ofPool(volume(Map.of("lv_name", "p")), null),
+        State.UNKNOWN,
+        "activate-volume");
     assertSays(
         LvmHealthEvaluator.ofPool(
             volume(
@@ -74,14 +76,17 @@ class LvmHealthEvaluatorTest {
             null),
         State.DEGRADED,
         "check");
-    assertThat(LvmHealthEvaluator.ofPool(volume(Map.of("lv_name", "p", "lv_active", "active")), null).isOk())
+    assertThat(
+            LvmHealthEvaluator.ofPool(volume(Map.of("lv_name", "p", "lv_active", "active")), null)
+                .isOk())
         .isTrue();
   }
 
   @Test
   void aPoolOnAMissingDeviceIsUnhealthy() {
     var running =
-        DmStatusParser.parseLine("0 8 thin-pool 1 1/2 3/4 - rw discard_passdown queue_if_no_space - 2");
+        DmStatusParser.parseLine(
+            "0 8 thin-pool 1 1/2 3/4 - rw discard_passdown queue_if_no_space - 2");
     assertSays(
         LvmHealthEvaluator.ofPool(
             volume(Map.of("lv_name", "p", "lv_health_status", "partial")), running.orElseThrow()),
@@ -103,7 +108,9 @@ class LvmHealthEvaluatorTest {
   })
   void volumeHealthHasAReason(String field, String value, State state, String reason) {
     assertSays(
-        LvmHealthEvaluator.ofVolume(volume(Map.of("lv_name", "v", field, value)), null), state, reason);
+        LvmHealthEvaluator.ofVolume(volume(Map.of("lv_name", "v", field, value)), null),
+        state,
+        reason);
   }
 
   @Test
@@ -129,7 +136,9 @@ class LvmHealthEvaluatorTest {
   void kernelStatusTakesPrecedence() {
     var volume = volume(Map.of("lv_name", "v"));
     assertSays(
-        LvmHealthEvaluator.ofVolume(volume, new DmTargetStatus.Failed("Fail")), State.FAILED, "as failed");
+        LvmHealthEvaluator.ofVolume(volume, new DmTargetStatus.Failed("Fail")),
+        State.FAILED,
+        "as failed");
     assertSays(
         LvmHealthEvaluator.ofVolume(volume, new DmTargetStatus.InvalidSnapshot("Overflow")),
         State.INVALID,
@@ -150,10 +159,14 @@ class LvmHealthEvaluatorTest {
       assertThat(inventory.pools().getFirst().capabilities()).as("%s", fields).isEmpty();
       assertThat(inventory.volumes().getFirst().capabilities()).as("%s", fields).isEmpty();
     }
-    assertSays(LvmHealthEvaluator.of(group(Map.of("vg_exported", "x")), ""), State.UNKNOWN, "vgimport");
+    assertSays(
+        LvmHealthEvaluator.of(group(Map.of("vg_exported", "x")), ""), State.UNKNOWN, "vgimport");
     assertSays(LvmHealthEvaluator.of(group(Map.of("vg_systemid", "b")), "a"), State.UNKNOWN, "b");
     assertThat(LvmHealthEvaluator.of(group(Map.of("vg_systemid", "a")), "a").isOk()).isTrue();
-    assertSays(LvmHealthEvaluator.of(group(Map.of("vg_missing_pv_count", "2")), ""), State.DEGRADED, "2 of");
+    assertSays(
+        LvmHealthEvaluator.of(group(Map.of("vg_missing_pv_count", "2")), ""),
+        State.DEGRADED,
+        "2 of");
   }
 
   @Test

@@ -3,8 +3,8 @@ package io.lumeo.lvm.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.ArrayList;
@@ -57,10 +57,11 @@ class LayeredMountFinderTest {
 
   private List<String> frozen() throws StorageSystemException {
     var host =
-        ScriptedCommandRunner.answering(
-            command -> ScriptedCommandRunner.success(output(command.arguments()).replace('\'', '"')));
+        ScriptedCommandRunner.answering(command ->
+            ScriptedCommandRunner.success(output(command.arguments()).replace('\'', '"')));
     var row = new LvmReportRow(Map.of("lv_path", VOLUME, "lv_device_open", "1"));
-    return new LayeredMountFinder(new HostCommandRunner(host)).findAbove(new LogicalVolumeRow(row, List.of()));
+    return new LayeredMountFinder(new HostCommandRunner(host))
+        .findAbove(new LogicalVolumeRow(row, List.of()));
   }
 
   private String output(List<String> command) {

@@ -7,9 +7,9 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.CommandTranscript;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -38,7 +38,9 @@ class RecordedHostTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageSystemException {
-    assertThat(LogicalVolumeAttributes.mismatches(read(CommandTranscript.ofLvmHost(recording)).report()))
+    assertThat(
+            LogicalVolumeAttributes.mismatches(
+                read(CommandTranscript.ofLvmHost(recording)).report()))
         .isEmpty();
   }
 
@@ -73,7 +75,9 @@ class RecordedHostTest {
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void failsIfLvmPrintsNoVersion(String recording) {
     var host =
-        CommandTranscript.ofLvmHost(recording).with("lvm version", old -> says("hello", old)).replay();
+        CommandTranscript.ofLvmHost(recording)
+            .with("lvm version", old -> says("hello", old))
+            .replay();
     assertThatThrownBy(() -> new LvmStateReader(host, InstantSource.fixed(NOW)).version())
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessageContaining("version");
@@ -86,8 +90,7 @@ class RecordedHostTest {
     "5, '{\"report\": []}', /run/lock/lvm/P_global:aux: open failed: Permission denied",
     "5, '', /run/lock/lvm/P_global:aux: open failed: Permission denied"
   })
-  void permissionDeniedIsNotAnEmptyHost(
-      int exit, String report, String complaint) {
+  void permissionDeniedIsNotAnEmptyHost(int exit, String report, String complaint) {
     var host =
         ScriptedCommandRunner.answering(
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
@@ -117,7 +120,8 @@ class RecordedHostTest {
   void aReportThatStaysUnreadableIsAFailure() {
     var reader =
         new LvmStateReader(
-            ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("{\"report\": oops")),
+            ScriptedCommandRunner.answering(
+                _ -> ScriptedCommandRunner.success("{\"report\": oops")),
             InstantSource.fixed(NOW));
     assertThatThrownBy(reader::report)
         .isInstanceOf(StorageSystemException.CommandFailed.class)
@@ -148,7 +152,8 @@ class RecordedHostTest {
         assertThat(host.injectedFaults()).as(expected.getMessage()).isNotEmpty();
       } finally {
         assertThat(Thread.interrupted())
-            .isEqualTo(host.injectedFaults().contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
+            .isEqualTo(
+                host.injectedFaults().contains(ScriptedCommandRunner.InjectedFault.IS_INTERRUPTED));
       }
     }
   }

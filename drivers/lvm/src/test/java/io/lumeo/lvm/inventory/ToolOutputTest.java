@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
 import io.lumeo.lvm.inventory.LvmSettings.AutoExtendSettings;
-import io.lumeo.lvm.report.VolumeGroupRow;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
-import io.lumeo.lvm.report.LvmVersion;
 import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
-import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmVersion;
+import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Duration;
@@ -324,11 +324,14 @@ class ToolOutputTest {
     var asked = new ArrayList<String>();
     var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var watched = new LvmSegmentRow(new LvmReportRow(Map.of("seg_monitor", "monitored")));
-    var pool = new LogicalVolumeRow(new LvmReportRow(Map.of("lv_layout", "thin,pool")), List.of(watched));
+    var pool =
+        new LogicalVolumeRow(new LvmReportRow(Map.of("lv_layout", "thin,pool")), List.of(watched));
     var group = new VolumeGroupRow(new LvmReportRow(Map.of()));
     var report =
         new LvmReport(
-            List.of(new LvmReport.VolumeGroup(group, List.of(), List.of(pool))), List.of(), List.of());
+            List.of(new LvmReport.VolumeGroup(group, List.of(), List.of(pool))),
+            List.of(),
+            List.of());
     assertThat(new LvmSettingsReader(answers).read(report, true).monitorAlive()).isTrue();
     assertThat(asked).containsExactly("lvm");
   }
@@ -348,14 +351,16 @@ class ToolOutputTest {
         Stream.of(profiles)
             .map(profile ->
                 new LogicalVolumeRow(
-                    new LvmReportRow(Map.of("lv_layout", "thin,pool", "lv_profile", profile)), List.of()))
+                    new LvmReportRow(Map.of("lv_layout", "thin,pool", "lv_profile", profile)),
+                    List.of()))
             .toList();
     var group = new VolumeGroupRow(new LvmReportRow(Map.of("vg_systemid", "here")));
     return new LvmReport(
         List.of(new LvmReport.VolumeGroup(group, List.of(), pools)), List.of(), List.of());
   }
 
-  private static CommandResult settings(HostCommand command, List<String> asked) throws HostCommandException {
+  private static CommandResult settings(HostCommand command, List<String> asked)
+      throws HostCommandException {
     asked.add(command.program());
     if (command.program().equals("pgrep")) {
       throw new HostCommandException.NotStarted("no pgrep");
@@ -398,9 +403,11 @@ class ToolOutputTest {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
         .isInstanceOf(StorageSystemException.CommandFailed.class)
         .hasMessage("lvs on scripted exited with status 5: last");
-    assertThatThrownBy(() -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
+    assertThatThrownBy(
+            () -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageSystemException.TimedOut.class);
-    assertThatThrownBy(() -> throwing(new HostCommandException.Stuck("stuck")).run(HostCommand.of("lvs")))
+    assertThatThrownBy(
+            () -> throwing(new HostCommandException.Stuck("stuck")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageSystemException.TimedOut.class)
         .hasMessage("stuck");
     assertThatThrownBy(

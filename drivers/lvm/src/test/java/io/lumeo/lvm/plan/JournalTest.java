@@ -7,9 +7,9 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.Plan;
-import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.storage.plan.PlanJournalEntry;
 import io.lumeo.testing.RecordSamples;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,12 +44,16 @@ class JournalTest {
     var journal = new PlanJournal<>(directory, LvmStep.class);
     var written = new ArrayList<PlanJournalEntry<LvmStep>>();
     for (int i = 0; i < 3; i++) {
-      var entry = entry(i).withState(0, PlanJournalEntry.StepState.DONE).withState(1, PlanJournalEntry.StepState.BEGUN);
+      var entry =
+          entry(i)
+              .withState(0, PlanJournalEntry.StepState.DONE)
+              .withState(1, PlanJournalEntry.StepState.BEGUN);
       journal.write(entry);
       written.add(entry);
     }
     for (var entry : written) {
-      assertThat(new PlanJournal<>(directory, LvmStep.class).loadForResume(entry.id())).contains(entry);
+      assertThat(new PlanJournal<>(directory, LvmStep.class).loadForResume(entry.id()))
+          .contains(entry);
     }
     assertThat(written.getFirst().toUnfinishedPlan().stepsDone()).isEqualTo(1);
   }

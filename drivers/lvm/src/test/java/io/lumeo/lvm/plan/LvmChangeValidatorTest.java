@@ -21,8 +21,8 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
 import java.nio.file.Path;
@@ -105,11 +105,7 @@ class LvmChangeValidatorTest {
         "larger than its 16 MiB header",
         h -> encrypted(16 * MIB, KEY));
     for (var path : List.of("key", "/etc/../key", "/etc/my key", "-")) {
-      guard(
-          "noKeyIsIn " + path,
-          Refused.class,
-          "invalid key file",
-          h -> encrypted(40 * MIB, path));
+      guard("noKeyIsIn " + path, Refused.class, "invalid key file", h -> encrypted(40 * MIB, path));
     }
     guard(
         "whatIsNotEncryptedIsNotUnlocked",
@@ -296,7 +292,11 @@ class LvmChangeValidatorTest {
     }
     for (var own :
         List.of(
-            VolumeTags.MANAGED, "lumeo.run=x", "lumeo.trash=x", "lumeo.origin=x", VolumeTags.VERIFY)) {
+            VolumeTags.MANAGED,
+            "lumeo.run=x",
+            "lumeo.trash=x",
+            "lumeo.origin=x",
+            VolumeTags.VERIFY)) {
       guard(
           "noOneClaims " + own,
           Refused.class,
@@ -804,7 +804,8 @@ class LvmChangeValidatorTest {
         "is held by anna",
         h ->
             new Change.Purge(
-                trashed(h, VolumeTags.MANAGED, VolumeTags.trashUntil(NOW), "lumeo.hold=anna").uuid));
+                trashed(h, VolumeTags.MANAGED, VolumeTags.trashUntil(NOW), "lumeo.hold=anna")
+                    .uuid));
     guard(
         "whatIsInUseIsNotRemoved",
         Busy.class,
@@ -868,7 +869,8 @@ class LvmChangeValidatorTest {
         "whatIsHeldIsNotDeleted",
         Refused.class,
         "is held by anna",
-        h -> new Change.Delete(h.thick("a", 10).tagged(VolumeTags.MANAGED, "lumeo.hold=anna").uuid));
+        h ->
+            new Change.Delete(h.thick("a", 10).tagged(VolumeTags.MANAGED, "lumeo.hold=anna").uuid));
     guard(
         "nothingIsShrunk",
         Unsupported.class,
@@ -1013,7 +1015,8 @@ class LvmChangeValidatorTest {
     var host = new SimulatedHost();
     host.thick("a", 1);
     var twins = withSecondGroup(host, report -> report.replace("Volume-", "Twin-"));
-    assertThatThrownBy(() -> LvmChangeValidator.requireWritable(twins, twins.report().groups().getFirst()))
+    assertThatThrownBy(
+            () -> LvmChangeValidator.requireWritable(twins, twins.report().groups().getFirst()))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("two volume groups are named vg");
   }
@@ -1025,7 +1028,8 @@ class LvmChangeValidatorTest {
     var copies = withSecondGroup(host, report -> report.replace(":\"vg\"", ":\"copy\""));
     var planner = new LvmPlanner("host", LvmDriverConfig.defaults());
     assertThatThrownBy(() ->
-            planner.plan(copies, PlanInputs.NONE, rename(a, "b"), PlanId.generate(NOW, new Random(1))))
+            planner.plan(
+                copies, PlanInputs.NONE, rename(a, "b"), PlanId.generate(NOW, new Random(1))))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("vg and copy are clones of one volume group");
   }
@@ -1042,7 +1046,13 @@ class LvmChangeValidatorTest {
     return new LvmHostState(
         NOW,
         new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF, LvmSettings.AutoExtendSettings.OFF, true, true, Map.of(), "", ""),
+            LvmSettings.AutoExtendSettings.OFF,
+            LvmSettings.AutoExtendSettings.OFF,
+            true,
+            true,
+            Map.of(),
+            "",
+            ""),
         new LvmReport(parsed(both), List.of(), List.of()),
         Map.of(),
         Map.of(),

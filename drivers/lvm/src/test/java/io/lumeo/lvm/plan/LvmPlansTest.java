@@ -5,27 +5,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.CommandInterceptor;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmDriverConfig;
+import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.lvm.execution.MetadataBackupName;
+import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
-import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool.AutoExtendRule;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Change.FileSystemResize;
-import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PlanOutcome.Result;
+import io.lumeo.storage.plan.PoolLockManager;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -201,7 +201,8 @@ class LvmPlansTest {
     programsOf(new Change.Rename(host.thick("other", 1).uuid, "another"));
     assertThat(
             programsOf(
-                new Change.ExtendVolume(data.uuid, 60 * SimulatedHost.EXTENT, FileSystemResize.GROW)))
+                new Change.ExtendVolume(
+                    data.uuid, 60 * SimulatedHost.EXTENT, FileSystemResize.GROW)))
         .containsExactly(
             "lvm fullreport",
             "findmnt",
@@ -351,13 +352,20 @@ class LvmPlansTest {
 
   @Test
   void stripesAndCopiesAreCounted() throws StorageSystemException {
-    assertThat(ExtentRequirement.of(laidOut("striped", 3), 10)).isEqualTo(new ExtentRequirement(12, 12, 3));
-    assertThat(ExtentRequirement.of(laidOut("raid1", 2), 10)).isEqualTo(new ExtentRequirement(10, 20, 2));
-    assertThat(ExtentRequirement.of(laidOut("linear", 1), 10)).isEqualTo(new ExtentRequirement(10, 10, 1));
-    assertThat(ExtentRequirement.of(laidOut("thin", 0), 10)).isEqualTo(new ExtentRequirement(10, 0, 0));
-    assertThat(ExtentRequirement.of(laidOut("raid10", 4), 9)).isEqualTo(new ExtentRequirement(10, 20, 4));
-    assertThat(ExtentRequirement.of(laidOut("raid5_ls", 4), 10)).isEqualTo(new ExtentRequirement(12, 16, 4));
-    assertThat(ExtentRequirement.of(laidOut("raid6", 5), 10)).isEqualTo(new ExtentRequirement(12, 20, 5));
+    assertThat(ExtentRequirement.of(laidOut("striped", 3), 10))
+        .isEqualTo(new ExtentRequirement(12, 12, 3));
+    assertThat(ExtentRequirement.of(laidOut("raid1", 2), 10))
+        .isEqualTo(new ExtentRequirement(10, 20, 2));
+    assertThat(ExtentRequirement.of(laidOut("linear", 1), 10))
+        .isEqualTo(new ExtentRequirement(10, 10, 1));
+    assertThat(ExtentRequirement.of(laidOut("thin", 0), 10))
+        .isEqualTo(new ExtentRequirement(10, 0, 0));
+    assertThat(ExtentRequirement.of(laidOut("raid10", 4), 9))
+        .isEqualTo(new ExtentRequirement(10, 20, 4));
+    assertThat(ExtentRequirement.of(laidOut("raid5_ls", 4), 10))
+        .isEqualTo(new ExtentRequirement(12, 16, 4));
+    assertThat(ExtentRequirement.of(laidOut("raid6", 5), 10))
+        .isEqualTo(new ExtentRequirement(12, 20, 5));
     assertThat(ExtentRequirement.layout(laidOut("raid6", 5))).isEqualTo(new RaidLayout(3, 2));
     assertThatThrownBy(() -> ExtentRequirement.of(laidOut("cache", 1), 10))
         .isInstanceOf(StorageSystemException.Unsupported.class);
@@ -365,8 +373,10 @@ class LvmPlansTest {
 
   private static LogicalVolumeRow laidOut(String type, int stripes) {
     var segment =
-        new LvmSegmentRow(new LvmReportRow(Map.of("segtype", type, "stripes", Integer.toString(stripes))));
-    return new LogicalVolumeRow(new LvmReportRow(Map.of("lv_name", "v", "vg_name", "vg")), List.of(segment));
+        new LvmSegmentRow(
+            new LvmReportRow(Map.of("segtype", type, "stripes", Integer.toString(stripes))));
+    return new LogicalVolumeRow(
+        new LvmReportRow(Map.of("lv_name", "v", "vg_name", "vg")), List.of(segment));
   }
 
   @Test
@@ -589,7 +599,8 @@ class LvmPlansTest {
     old.tagged(VolumeTags.MANAGED, VolumeTags.trash("x"), VolumeTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
     // The tag is removed during the backup, after validation.
-    var racing = new CommandInterceptor(host, "vgcfgbackup", () -> old.tags.remove(VolumeTags.MANAGED));
+    var racing =
+        new CommandInterceptor(host, "vgcfgbackup", () -> old.tags.remove(VolumeTags.MANAGED));
     var other =
         new LvmSystem(
             "host",
@@ -629,7 +640,8 @@ class LvmPlansTest {
             new CommandInterceptor(host, "lvrename", () -> looks.set(3)),
             "fullreport",
             () -> old.open = looks.getAndDecrement() > 0);
-    assertThat(another(looking).apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThat(another(looking).apply(plan, ProgressMonitor.none()).result())
+        .isEqualTo(Result.DONE);
     assertThat(old.active).isFalse();
   }
 
@@ -778,8 +790,7 @@ class LvmPlansTest {
   /// The user has kept writing since, and a merge would lose those writes.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aRollbackInterruptedBeforeCommitIsUndone(boolean inUse)
-      throws StorageSystemException {
+  void aRollbackInterruptedBeforeCommitIsUndone(boolean inUse) throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
@@ -814,7 +825,8 @@ class LvmPlansTest {
   }
 
   @Test
-  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand() throws StorageSystemException {
+  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand()
+      throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(VolumeTags.MANAGED).of("home");
@@ -862,7 +874,8 @@ class LvmPlansTest {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     var others =
-        new PoolLockManager(directory.resolve("locks/host")).acquire(SimulatedHost.GROUP_UUID, "vg");
+        new PoolLockManager(directory.resolve("locks/host"))
+            .acquire(SimulatedHost.GROUP_UUID, "vg");
     var waiting = new FutureTask<>(() -> system.apply(plan, ProgressMonitor.none()));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
@@ -892,7 +905,8 @@ class LvmPlansTest {
     for (int i = 0; i < 60; i++) {
       var id = PlanId.generate(NOW.minus(Duration.ofDays(40 + i)), new Random(i));
       host.files.put(
-          "/var/lib/lumeo/vgcfg/" + new MetadataBackupName("vg", i, "rename", id).fileName(), "old");
+          "/var/lib/lumeo/vgcfg/" + new MetadataBackupName("vg", i, "rename", id).fileName(),
+          "old");
     }
     host.files.put("/var/lib/lumeo/vgcfg/notes.txt", "mine");
     var outcome = apply(new Change.Rename(host.thick("data", 10).uuid, "other"));

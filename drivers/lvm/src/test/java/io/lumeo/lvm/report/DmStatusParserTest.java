@@ -81,7 +81,8 @@ class DmStatusParserTest {
         "0 8 snapshot 1/x 3"
       })
   void unknownTargetsAreOther(String line) {
-    assertThat(DmStatusParser.parseLine(line).orElseThrow()).isInstanceOf(DmTargetStatus.Other.class);
+    assertThat(DmStatusParser.parseLine(line).orElseThrow())
+        .isInstanceOf(DmTargetStatus.Other.class);
   }
 
   @Test

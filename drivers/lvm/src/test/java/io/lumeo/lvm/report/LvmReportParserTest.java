@@ -3,8 +3,8 @@ package io.lumeo.lvm.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.SeededTest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -106,7 +106,9 @@ class LvmReportParserTest {
         LvmReportParser.parse(
             "{\"report\":[{\"pv\":[{\"pv_uuid\":\"p\",\"pv_name\":\"/dev/sda\\u0000\","
                 + "\"pv_device_id\":\"QEMU\\0\\0\u0001\"}]}]}");
-    assertThat(report.freeDevices()).extracting(PhysicalVolumeRow::path).containsExactly("/dev/sda");
+    assertThat(report.freeDevices())
+        .extracting(PhysicalVolumeRow::path)
+        .containsExactly("/dev/sda");
   }
 
   @Test
@@ -171,7 +173,8 @@ class LvmReportParserTest {
     return volumes(rows, "");
   }
 
-  private static List<LogicalVolumeRow> volumes(String rows, String segments) throws UnreadableReportException {
+  private static List<LogicalVolumeRow> volumes(String rows, String segments)
+      throws UnreadableReportException {
     return LvmReportParser.parse(
             """
             {"report":[{"vg":[{"vg_uuid":"g","vg_name":"vg"}], "lv":[%s], "seg":[%s]}]}

@@ -1,12 +1,12 @@
 package io.lumeo.lvm.report;
 
 import io.lumeo.lvm.execution.LvmBackupStatus;
-import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.health.DeviceFaultDetector;
+import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmSettings;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,13 +64,20 @@ public final class SampleReport {
     var snapshots = new LvmSettings.AutoExtendSettings(snapshotThreshold, 20);
     settings =
         new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF, snapshots, monitoring, daemonRuns, Map.of(), "", "");
+            LvmSettings.AutoExtendSettings.OFF,
+            snapshots,
+            monitoring,
+            daemonRuns,
+            Map.of(),
+            "",
+            "");
   }
 
   /// @param sequence of the group's backup; 0 for none
   public void backups(boolean enabled, long sequence, int archived) {
     var sequences = sequence == 0 ? Map.<String, Long>of() : Map.of("vg", sequence);
-    backups = new LvmBackupStatus(enabled, "/etc/lvm/backup", sequences, "/etc/lvm/archive", archived);
+    backups =
+        new LvmBackupStatus(enabled, "/etc/lvm/backup", sequences, "/etc/lvm/archive", archived);
   }
 
   public void device(String path, long size, long free, long device, boolean allocatable) {
@@ -95,7 +102,8 @@ public final class SampleReport {
   /// @param kind the name of a kind of fault, which a device below `/dev/sda` has
   public void fault(String kind) {
     faults.add(
-        new DeviceFaultDetector.DeviceFault(DeviceFaultDetector.DeviceFault.Kind.valueOf(kind), "/dev/lower", "/dev/sda"));
+        new DeviceFaultDetector.DeviceFault(
+            DeviceFaultDetector.DeviceFault.Kind.valueOf(kind), "/dev/lower", "/dev/sda"));
   }
 
   public void ambiguousAtBoot(String uuid, String reference) {
@@ -116,14 +124,19 @@ public final class SampleReport {
     rows.forEach((uuid, row) -> {
       row.putAll(Map.of("lv_uuid", uuid, "vg_name", "vg"));
       row.putIfAbsent("lv_name", uuid);
-      volumes.add(new LogicalVolumeRow(new LvmReportRow(row), List.of(new LvmSegmentRow(new LvmReportRow(row)))));
+      volumes.add(
+          new LogicalVolumeRow(
+              new LvmReportRow(row), List.of(new LvmSegmentRow(new LvmReportRow(row)))));
     });
     var group = new VolumeGroupRow(new LvmReportRow(Map.of("vg_uuid", "G", "vg_attr", "wz--n-")));
     var report =
-        new LvmReport(List.of(new LvmReport.VolumeGroup(group, devices, volumes)), List.of(), List.of());
+        new LvmReport(
+            List.of(new LvmReport.VolumeGroup(group, devices, volumes)), List.of(), List.of());
     var status = Map.of("P", DmStatusParser.parseLine("0 8 thin-pool " + poolStatus).orElseThrow());
-    var state = new LvmHostState(inventory.takenAt(), settings, report, status, contents, List.of());
-    return new LvmHealthCheck(state, backups, faults, LvmWarning.parseAll(inventory.warnings()), ambiguousAtBoot)
+    var state =
+        new LvmHostState(inventory.takenAt(), settings, report, status, contents, List.of());
+    return new LvmHealthCheck(
+            state, backups, faults, LvmWarning.parseAll(inventory.warnings()), ambiguousAtBoot)
         .diagnose(advisor);
   }
 }

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.StorageSystemException;
@@ -18,9 +18,9 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
-import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PoolLockManager;
@@ -92,7 +92,8 @@ class ExtentTransferTest {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       var a = command.arguments();
       return switch (a.getFirst()) {
         case "dmsetup" ->
@@ -296,7 +297,8 @@ class ExtentTransferTest {
   void theMappingIsPaddedWithZeroes() {
     assertThat(
             ExtentMappingDevice.table(
-                "/dev/vg/a", List.of(new VolumeRange(0, BLOCK), new VolumeRange(4 * BLOCK, 2 * BLOCK))))
+                "/dev/vg/a",
+                List.of(new VolumeRange(0, BLOCK), new VolumeRange(4 * BLOCK, 2 * BLOCK))))
         .isEqualTo(
             """
             0 8192 zero
@@ -382,7 +384,8 @@ class ExtentTransferTest {
             (_, _) -> {})
         .writeMarker(
             "lumeo-parts-left",
-            Optional.of(new MappingDeviceTracker.InactiveVolume(SimulatedHost.GROUP_UUID, monday.uuid)));
+            Optional.of(
+                new MappingDeviceTracker.InactiveVolume(SimulatedHost.GROUP_UUID, monday.uuid)));
     assertThat(system().unfinishedPlans(system().basicInventory())).isEmpty();
     assertThat(mapper.tables).isEmpty();
     assertThat(monday.active).isFalse();
@@ -417,7 +420,9 @@ class ExtentTransferTest {
     monday.extents = 1;
     assertThat(lvm.delta(tuesday.uuid, monday.uuid).written())
         .as("what lies behind the end of the base")
-        .isEqualTo(List.of(new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(80 * BLOCK, 48 * BLOCK)));
+        .isEqualTo(
+            List.of(
+                new VolumeRange(5 * BLOCK, 3 * BLOCK), new VolumeRange(80 * BLOCK, 48 * BLOCK)));
     mapper.delta = "thin_delta: unknown option";
     assertThatThrownBy(() -> lvm.delta(tuesday.uuid, monday.uuid))
         .isInstanceOf(CommandFailed.class)

@@ -1,8 +1,8 @@
 package io.lumeo.thin.metadata;
 
-import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.BTreeNodeView;
 import io.lumeo.persistentdata.BTreeNodeVisitor;
+import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
 import java.io.IOException;
 
@@ -16,7 +16,8 @@ final class ExclusiveBlockCounter implements BTreeNodeVisitor {
   private long count;
 
   /// Counts virtual blocks in `[begin, end)`.
-  ExclusiveBlockCounter(TransactionManager transaction, DiskSpaceMap dataMap, long begin, long end) {
+  ExclusiveBlockCounter(
+      TransactionManager transaction, DiskSpaceMap dataMap, long begin, long end) {
     this.transaction = transaction;
     this.dataMap = dataMap;
     this.begin = begin;
@@ -41,14 +42,17 @@ final class ExclusiveBlockCounter implements BTreeNodeVisitor {
   private void countLeaf(BTreeNodeView leaf) throws IOException {
     for (int i = 0; i < leaf.entryCount(); i++) {
       long key = leaf.key(i);
-      if (key >= begin && key < end && dataMap.count(BlockMapping.dataBlock(leaf.longValue(i))) == 1) {
+      if (key >= begin
+          && key < end
+          && dataMap.count(BlockMapping.dataBlock(leaf.longValue(i))) == 1) {
         count++;
       }
     }
   }
 
   @Override
-  public void onDamage(long block, long keyBegin, long keyEnd, IOException cause) throws IOException {
+  public void onDamage(long block, long keyBegin, long keyEnd, IOException cause)
+      throws IOException {
     throw cause;
   }
 }

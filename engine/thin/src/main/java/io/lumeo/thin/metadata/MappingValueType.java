@@ -1,7 +1,7 @@
 package io.lumeo.thin.metadata;
 
-import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.BTreeValueType;
+import io.lumeo.persistentdata.DiskSpaceMap;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -1,8 +1,8 @@
 package io.lumeo.thin.metadata;
 
+import io.lumeo.persistentdata.BTreeCostModel;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.BTreeCostModel;
 
 /// Estimates how many metadata blocks must be free so that neither an update nor its commit runs
 /// out midway.
@@ -161,7 +161,8 @@ final class MetadataSpaceEstimator {
           + details
           + nodes
           + transaction.blocksToUpdateCounts(
-              metadataIncrements + heldCopies * BTreeCostModel.MAX_CHILDREN, metadataDecrements + heldCopies)
+              metadataIncrements + heldCopies * BTreeCostModel.MAX_CHILDREN,
+              metadataDecrements + heldCopies)
           + dataMap.blocksToUpdateCounts(dataIncrements, dataDecrements)
           + dataMap.blocksToCommit(dataMap.blockCount())
           + transaction.blocksToSeal();

@@ -3,21 +3,21 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
+import io.lumeo.persistentdata.BTreeDiffVisitor;
+import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.persistentdata.BlockChecksum;
 import io.lumeo.persistentdata.BlockKind;
-import io.lumeo.persistentdata.BTreeDiffVisitor;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.persistentdata.KeyRange;
 import io.lumeo.persistentdata.SealedTransaction;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
 /// running transaction inconsistent: the caller must abort it by discarding this object and
 /// reopening the last commit.
 ///
-/// **Roots.** A modified device's root is kept in [ThinDeviceState], and the top-level tree is updated
-/// when the transaction is sealed. This is safe because the first modification in a transaction
-/// unshares the device's path in the top-level tree ([#markChanged]), so the stale root cannot gain a
-/// reference.
+/// **Roots.** A modified device's root is kept in [ThinDeviceState], and the top-level tree is
+/// updated when the transaction is sealed. This is safe because the first modification in a
+/// transaction unshares the device's path in the top-level tree ([#markChanged]), so the stale root
+/// cannot gain a reference.
 public final class PoolMetadata {
   /// The minimum metadata size in blocks: enough for the trees, the space maps and one commit.
   public static final long MIN_BLOCKS = 64;
@@ -128,7 +128,7 @@ public final class PoolMetadata {
     if (blocks > usableBlocks(device)) {
       throw new StorageException.Damaged(
           ("the metadata device is truncated: it has %d blocks but the pool needs %d;"
-              + " restore it from a backup")
+                  + " restore it from a backup")
               .formatted(usableBlocks(device), blocks));
     }
     var metadata = openSpaceMaps(device, superblock, cacheBytes);
@@ -170,7 +170,7 @@ public final class PoolMetadata {
     if (device.sizeBytes() < Superblock.BLOCK_BYTES) {
       throw new StorageException.Damaged(
           ("the metadata device (%d bytes) is too small for a superblock; specify the"
-              + " pool's metadata file or device")
+                  + " pool's metadata file or device")
               .formatted(device.sizeBytes()));
     }
     var block = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
@@ -319,7 +319,8 @@ public final class PoolMetadata {
   /// which exists for this purpose.
   public long blocksToDiscard(long virtualBlocks) {
     var estimator = estimator();
-    return estimator.toFree(virtualBlocks) + Math.min(estimator.toFreeMinimum(), metadataBlocks() / 8);
+    return estimator.toFree(virtualBlocks)
+        + Math.min(estimator.toFreeMinimum(), metadataBlocks() / 8);
   }
 
   /// The free blocks required to unmap `virtualBlocks` blocks of a device that is being deleted.
@@ -518,7 +519,8 @@ public final class PoolMetadata {
         (key, node, offset) -> {
           var id = new ThinId((int) key);
           var state = states.get(id);
-          visitor.device(state == null ? DeviceDetailsLayout.read(id, node, offset) : state.details());
+          visitor.device(
+              state == null ? DeviceDetailsLayout.read(id, node, offset) : state.details());
           return true;
         });
   }
@@ -553,7 +555,8 @@ public final class PoolMetadata {
 
   private void addDevice(ThinDeviceDetails created, long root) throws IOException {
     topLevelRoot = topLevel.insert(topLevelRoot, created.id().value(), root);
-    detailsRoot = details.insert(detailsRoot, created.id().value(), DeviceDetailsLayout.write(created));
+    detailsRoot =
+        details.insert(detailsRoot, created.id().value(), DeviceDetailsLayout.write(created));
     deviceCount++;
   }
 
@@ -606,10 +609,12 @@ public final class PoolMetadata {
   /// Replaces the mappings of `target` with those of `source`, which they then share. The caller
   /// pauses I/O to both.
   ///
-  /// @param displaced a new device for the old mappings of `target`, or null to drop them immediately
+  /// @param displaced a new device for the old mappings of `target`, or null to drop them
+  ///   immediately
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws StorageException.Unsupported if the snapshot clock is exhausted
-  public void rollBack(ThinId target, ThinId source, @Nullable ThinId displaced) throws IOException {
+  public void rollBack(ThinId target, ThinId source, @Nullable ThinId displaced)
+      throws IOException {
     checkSnapshotClock();
     if (displaced != null) {
       checkNew(displaced);
@@ -633,7 +638,9 @@ public final class PoolMetadata {
       mappings.delete(oldRoot);
     } else {
       addDevice(
-          new ThinDeviceDetails(displaced, oldMappedBlocks, transactionId, snapshotTime, snapshotTime), oldRoot);
+          new ThinDeviceDetails(
+              displaced, oldMappedBlocks, transactionId, snapshotTime, snapshotTime),
+          oldRoot);
     }
   }
 
@@ -657,8 +664,8 @@ public final class PoolMetadata {
 
   // Mappings
 
-  /// Returns the packed mapping of a virtual block, or [BlockMapping#HOLE]. Takes no pool lock: it reads
-  /// optimistically, and retries under the device's lock if the tree changed concurrently.
+  /// Returns the packed mapping of a virtual block, or [BlockMapping#HOLE]. Takes no pool lock: it
+  /// reads optimistically, and retries under the device's lock if the tree changed concurrently.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
   public long lookup(ThinDeviceState state, long virtualBlock) throws IOException {
@@ -683,14 +690,16 @@ public final class PoolMetadata {
     }
   }
 
-  /// Like [#lookup], but returns [BlockMapping#UNKNOWN] instead of waiting for a disk or another thread.
+  /// Like [#lookup], but returns [BlockMapping#UNKNOWN] instead of waiting for a disk or another
+  /// thread.
   public long lookupCached(ThinDeviceState state, long virtualBlock) {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp == 0) {
       return BlockMapping.UNKNOWN;
     }
     try {
-      long mapping = mappings.lookupCached(state.root, virtualBlock, BlockMapping.HOLE, BlockMapping.UNKNOWN);
+      long mapping =
+          mappings.lookupCached(state.root, virtualBlock, BlockMapping.HOLE, BlockMapping.UNKNOWN);
       return state.tree.validate(stamp) ? mapping : BlockMapping.UNKNOWN;
     } catch (IOException | RuntimeException _) {
       return BlockMapping.UNKNOWN; // a concurrent update, or damage that #lookup will report
@@ -706,13 +715,15 @@ public final class PoolMetadata {
   /// A block unshared only by the running transaction still counts as shared: after a crash the
   /// other reference would reappear, and must not see an in-place overwrite.
   ///
-  /// If this commit's [durability is unknown][#markDurabilityUnknown], every block counts as shared.
+  /// If this commit's [durability is unknown][#markDurabilityUnknown], every block counts as
+  /// shared.
   ///
   /// The caller blocks snapshots of this device, so no count on an exclusive path can rise, and a
   /// stale count causes at worst an unnecessary copy.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public boolean isShared(ThinDeviceState state, long virtualBlock, long mapping) throws IOException {
+  public boolean isShared(ThinDeviceState state, long virtualBlock, long mapping)
+      throws IOException {
     if (durabilityUnknown) {
       return true;
     }
@@ -755,7 +766,8 @@ public final class PoolMetadata {
   /// Remaps a shared virtual block to a reserved block, and drops the reference to the shared one.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public void unshare(ThinDeviceState state, long virtualBlock, long reservedBlock, long sharedBlock)
+  public void unshare(
+      ThinDeviceState state, long virtualBlock, long reservedBlock, long sharedBlock)
       throws IOException {
     begin();
     markChanged(state);
@@ -767,7 +779,8 @@ public final class PoolMetadata {
   private void map(ThinDeviceState state, long virtualBlock, long dataBlock) throws IOException {
     long stamp = state.tree.writeLock();
     try {
-      state.root = mappings.insert(state.root, virtualBlock, BlockMapping.pack(dataBlock, snapshotTime));
+      state.root =
+          mappings.insert(state.root, virtualBlock, BlockMapping.pack(dataBlock, snapshotTime));
     } finally {
       state.tree.unlockWrite(stamp);
     }
@@ -1068,7 +1081,8 @@ public final class PoolMetadata {
 
   /// The values of the top-level tree: roots of mapping trees, each counted as a reference to that
   /// block.
-  private record SubtreeValueType(TransactionManager transaction, BTree mappings) implements BTreeValueType {
+  private record SubtreeValueType(TransactionManager transaction, BTree mappings)
+      implements BTreeValueType {
     private static final ValueLayout.OfLong U64 =
         ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 

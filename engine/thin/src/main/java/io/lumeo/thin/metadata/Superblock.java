@@ -138,7 +138,7 @@ public record Superblock(
   /// and the check tools ignore the version, so it must be checked here.
   ///
   /// @param writable whether the pool will be written; unknown read-only-compatible features and an
-  ///     out-of-range snapshot clock are then rejected
+  ///   out-of-range snapshot clock are then rejected
   /// @throws StorageException.Damaged if the block is not a valid superblock
   /// @throws StorageException.Unsupported if its version or features are unknown
   public static Superblock read(MemorySegment block, long blockNumber, boolean writable)
@@ -166,21 +166,21 @@ public record Superblock(
     if (incompatible != 0) {
       throw new StorageException.Unsupported(
           ("the pool uses unsupported features (incompat flags 0x%x); open it with the"
-              + " software that created it")
+                  + " software that created it")
               .formatted(incompatible));
     }
     int readOnlyCompatible = block.get(U32, COMPAT_RO_FLAGS);
     if (readOnlyCompatible != 0 && writable) {
       throw new StorageException.Unsupported(
           ("the pool uses unsupported features (compat_ro flags 0x%x) and can only be"
-              + " opened read-only")
+                  + " opened read-only")
               .formatted(readOnlyCompatible));
     }
     int snapshotTime = block.get(U32, TIME);
     if (writable && Integer.compareUnsigned(snapshotTime, BlockMapping.MAX_TIME) > 0) {
       throw new StorageException.Damaged(
           ("the pool's snapshot clock is %s, above the maximum of %d, so writes would"
-              + " corrupt its mappings")
+                  + " corrupt its mappings")
               .formatted(Integer.toUnsignedString(snapshotTime), BlockMapping.MAX_TIME),
           Remedy.manual("open the pool read-only and copy its volumes"));
     }
@@ -188,7 +188,7 @@ public record Superblock(
     if (!DataBlockSize.isValidSectors(dataBlockSectors)) {
       throw new StorageException.Damaged(
           ("invalid data block size of %d sectors in the superblock: expected a multiple of"
-              + " 128 from 128 to 2097152")
+                  + " 128 from 128 to 2097152")
               .formatted(dataBlockSectors),
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }

@@ -1,8 +1,8 @@
 package io.lumeo.thin.metadata;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDevice.PendingShrink;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;

@@ -5,8 +5,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeNodeView;
 import io.lumeo.persistentdata.BTreeNodeVisitor;
-import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.BTreeValueType;
+import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.metadata.DeviceDetailsLayout;
@@ -61,7 +61,8 @@ final class DeviceTreeReader {
     T value(ThinId id, BTreeNodeView leaf, int index);
   }
 
-  private static <T> DeviceListing<T> list(BTree tree, long root, EntryDecoder<T> decoder) throws IOException {
+  private static <T> DeviceListing<T> list(BTree tree, long root, EntryDecoder<T> decoder)
+      throws IOException {
     var listing = new DeviceListing<T>(new TreeMap<>(), new ArrayList<>());
     tree.walk(
         root,

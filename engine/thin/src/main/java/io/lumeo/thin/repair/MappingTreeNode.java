@@ -4,8 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTreeNodeView;
 import io.lumeo.thin.metadata.BlockMapping;
 
-/// A mapping tree node read by [MappingTreeReader]. A leaf is stored as runs: mappings with consecutive
-/// virtual blocks, consecutive data blocks and the same time. Immutable.
+/// A mapping tree node read by [MappingTreeReader]. A leaf is stored as runs: mappings with
+/// consecutive virtual blocks, consecutive data blocks and the same time. Immutable.
 final class MappingTreeNode {
   /// The maximum tree depth. A deeper tree has a cycle.
   private static final int MAX_DEPTH = 64;

@@ -26,7 +26,8 @@ final class MappingTreeReader {
   ///
   /// @param readAhead the node if [#children] already read it, otherwise null
   /// @throws IOException if it is unreadable, damaged or out of bounds
-  MappingTreeNode read(long block, MappingTreeNode.NodeBounds bounds, @Nullable MappingTreeNode readAhead)
+  MappingTreeNode read(
+      long block, MappingTreeNode.NodeBounds bounds, @Nullable MappingTreeNode readAhead)
       throws IOException {
     var node = readAhead == null ? primary.read(block, 1) : readAhead;
     bounds.validate(node);

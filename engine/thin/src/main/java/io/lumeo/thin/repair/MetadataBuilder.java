@@ -3,9 +3,9 @@ package io.lumeo.thin.repair;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeLoader;
+import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.metadata.DeviceDetailsLayout;
@@ -81,7 +81,8 @@ final class MetadataBuilder {
     var details = new BTree(transaction, BTreeValueType.plain(DeviceDetailsLayout.BYTES));
     long detailsRoot = details.createEmpty();
     for (var device : devices) {
-      detailsRoot = details.insert(detailsRoot, device.id().value(), DeviceDetailsLayout.write(device));
+      detailsRoot =
+          details.insert(detailsRoot, device.id().value(), DeviceDetailsLayout.write(device));
     }
     var dataRoot = dataMap.commit();
     var sealed = transaction.seal();

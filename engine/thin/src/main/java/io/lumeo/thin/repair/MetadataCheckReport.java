@@ -7,7 +7,7 @@ import java.util.List;
 /// @param problems one line each, in the order found
 /// @param needsCheck whether the pool's needs-check flag is set
 /// @param staleHints the number of space map bitmaps with wrong free-entry hints; harmless, because
-///     hints are rebuilt
+///   hints are rebuilt
 public record MetadataCheckReport(
     List<String> problems,
     boolean needsCheck,

@@ -3,20 +3,20 @@ package io.lumeo.thin.repair;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
-import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.BTreeNodeReader;
 import io.lumeo.persistentdata.BTreeNodeView;
 import io.lumeo.persistentdata.BTreeNodeVisitor;
+import io.lumeo.persistentdata.BTreeValueType;
+import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.ReferenceCounts;
 import io.lumeo.persistentdata.SpaceMapChecker;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.problem.ProblemSource;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.metadata.DeviceDetailsLayout;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.DeviceDetailsLayout;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.repair.MappingTreeNode.NodeBounds;
@@ -103,7 +103,8 @@ final class MetadataChecker {
     addReference(0);
     var metadataCounts =
         SpaceMapChecker.ofMetadata(transaction, superblock.metadataMap(), new SpaceMapListener());
-    var dataCounts = SpaceMapChecker.ofData(transaction, superblock.dataMap(), new SpaceMapListener());
+    var dataCounts =
+        SpaceMapChecker.ofData(transaction, superblock.dataMap(), new SpaceMapListener());
     toVisit = metadataCounts.allocatedCount();
     int devices = checkTrees(transaction, superblock, "");
     checkHeldRoot(transaction, superblock.heldRoot());
@@ -311,7 +312,8 @@ final class MetadataChecker {
   }
 
   private void reportProgress() throws IOException {
-    ThinPool.reportProgress(progress, visited++, Math.max(toVisit, visited), "checking the metadata");
+    ThinPool.reportProgress(
+        progress, visited++, Math.max(toVisit, visited), "checking the metadata");
   }
 
   private void reportUnderfull(long block, int entries, int maxEntries) {

@@ -3,9 +3,9 @@ package io.lumeo.thin.repair;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinPool;
-import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
@@ -109,7 +109,8 @@ final class MetadataDumper {
     put(ascii(" " + name + "=\"" + Long.toUnsignedString(value) + "\""));
   }
 
-  private void dump(long block, NodeBounds bounds, @Nullable MappingTreeNode readAhead) throws IOException {
+  private void dump(long block, NodeBounds bounds, @Nullable MappingTreeNode readAhead)
+      throws IOException {
     ThinPool.reportProgress(progress, written, Math.max(written, mappings), "dumping the metadata");
     var node = reader.read(block, bounds, readAhead);
     if (node.isLeaf) {

@@ -5,15 +5,15 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
-import io.lumeo.thin.volume.VolumeCatalog;
-import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.PoolCreator;
+import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import io.lumeo.thin.volume.VolumeCatalog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -53,9 +53,9 @@ public final class MetadataRecovery implements Closeable {
   }
 
   /// @param into a new file, or a blank file or block device, for the new metadata; null to replace
-  ///     the old metadata, which must then be a regular file
+  ///   the old metadata, which must then be a regular file
   /// @param metadataBytes the size of the new metadata; 0 for the size of `into`, or else of the
-  ///     old metadata
+  ///   old metadata
   public MetadataRecovery(PoolFiles files, @Nullable Path into, long metadataBytes) {
     this.files = files;
     this.into = into;
@@ -64,7 +64,8 @@ public final class MetadataRecovery implements Closeable {
 
   /// Builds new metadata from the readable parts of the old.
   ///
-  /// @param root the block of the [candidate][MetadataRecoveryReport.RootCandidate] to use; 0 for the best
+  /// @param root the block of the [candidate][MetadataRecoveryReport.RootCandidate] to use; 0 for
+  ///   the best
   /// @param dataBlockBytes required if neither the superblock nor the catalog has it; otherwise 0
   /// @throws StorageException.Busy if the pool is open
   /// @throws StorageException.AlreadyExists if the files saved by an earlier repair still exist
@@ -86,7 +87,8 @@ public final class MetadataRecovery implements Closeable {
   /// @throws StorageException.Busy if the pool is open
   /// @throws StorageException.AlreadyExists if the files saved by an earlier restore still exist
   /// @throws StorageException.InvalidArgument if the dump is incomplete or does not match the pool
-  public MetadataRecoveryReport restore(Path dump, PoolProgressMonitor progress) throws IOException {
+  public MetadataRecoveryReport restore(Path dump, PoolProgressMonitor progress)
+      throws IOException {
     if (Files.isDirectory(dump)) {
       throw new StorageException.InvalidArgument(
           "%s is a directory".formatted(dump),
@@ -97,11 +99,13 @@ public final class MetadataRecovery implements Closeable {
                       + " as --dir"));
     }
     boolean hasOld = exists(files.metadata());
-    long oldBytes = hasOld ? lock(files.metadata(), FileDevice.AccessMode.READ_ONLY).sizeBytes() : 0;
+    long oldBytes =
+        hasOld ? lock(files.metadata(), FileDevice.AccessMode.READ_ONLY).sizeBytes() : 0;
     var kept = hasOld ? backupPath(".replaced") : null;
     long dataBytes = lock(files.data(), FileDevice.AccessMode.READ_ONLY).sizeBytes();
     var catalog = register(VolumeCatalog.open(files.catalog()));
-    var scanner = new XmlDumpScanner(register(Files.newInputStream(dump)), Files.size(dump), progress);
+    var scanner =
+        new XmlDumpScanner(register(Files.newInputStream(dump)), Files.size(dump), progress);
     var restore = new MetadataRestorer(scanner, dataBytes);
     long blockBytes = restore.dataBlockBytes();
     if (catalog.dataBlockBytes() != 0 && catalog.dataBlockBytes() != blockBytes) {
@@ -115,7 +119,8 @@ public final class MetadataRecovery implements Closeable {
           losses.addMissingExcept(restore.writeTo(target));
           return losses;
         };
-    return build(writer, defaultSize(oldBytes, blockBytes, dataBytes), kept, List.of(), 0, progress);
+    return build(
+        writer, defaultSize(oldBytes, blockBytes, dataBytes), kept, List.of(), 0, progress);
   }
 
   /// Installs the new metadata at the path in its report. A crash leaves either the old content or
@@ -148,7 +153,7 @@ public final class MetadataRecovery implements Closeable {
     if (!Files.isRegularFile(files.metadata(), LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException.InvalidArgument(
           ("cannot replace %s: it is not a regular file; specify a new file or a blank"
-              + " device with --into")
+                  + " device with --into")
               .formatted(files.metadata()));
     }
     var kept = withSuffix(files.metadata(), suffix);
@@ -156,8 +161,8 @@ public final class MetadataRecovery implements Closeable {
     if (exists(kept) && (Files.isSymbolicLink(kept) || !Files.isSameFile(kept, files.metadata()))) {
       throw new StorageException.AlreadyExists(
           ("%s and %s are left from an earlier repair or restore; move them away to"
-              + " continue with the current pool. To start over, rename them to %s and %s, but"
-              + " only if nothing was written since")
+                  + " continue with the current pool. To start over, rename them to %s and %s, but"
+                  + " only if nothing was written since")
               .formatted(
                   kept,
                   PoolFiles.of(kept, files.data()).catalog(),
@@ -172,7 +177,8 @@ public final class MetadataRecovery implements Closeable {
     return oldBytes >= MIN_BYTES
         ? oldBytes
         : PoolCreator.metadataBytes(
-            new ThinVolumeManager.FormatOptions(dataBlockBytes, 0, 0, PoolOptions.DEFAULT), dataBytes);
+            new ThinVolumeManager.FormatOptions(dataBlockBytes, 0, 0, PoolOptions.DEFAULT),
+            dataBytes);
   }
 
   private MetadataRecoveryReport build(
@@ -189,7 +195,9 @@ public final class MetadataRecovery implements Closeable {
         blank == null
             ? size(defaultBytes, Long.MAX_VALUE)
             : size(blank.sizeBytes(), blank.sizeBytes());
-    var staging = createStagingFile(withSuffix(blank == null ? target : files.catalog(), ".rebuilding"), sizeBytes);
+    var staging =
+        createStagingFile(
+            withSuffix(blank == null ? target : files.catalog(), ".rebuilding"), sizeBytes);
     DataLossCollector losses;
     try {
       losses = writer.writeTo(staging);
@@ -205,7 +213,7 @@ public final class MetadataRecovery implements Closeable {
     if (!check.isClean()) {
       throw new StorageException.Damaged(
           ("the new metadata failed its check (%s), so nothing was changed; try --into with"
-              + " a file on another disk")
+                  + " a file on another disk")
               .formatted(check.problems().getFirst()));
     }
     installAction =
@@ -232,7 +240,8 @@ public final class MetadataRecovery implements Closeable {
   }
 
   private long size(long defaultBytes, long capacityBytes) throws StorageException {
-    long sizeBytes = Math.min(requestedBytes == 0 ? defaultBytes : requestedBytes, PoolMetadata.maxBytes());
+    long sizeBytes =
+        Math.min(requestedBytes == 0 ? defaultBytes : requestedBytes, PoolMetadata.maxBytes());
     if (sizeBytes < MIN_BYTES || sizeBytes > capacityBytes) {
       throw new StorageException.InvalidArgument(
           "invalid metadata size of %d bytes: it must be at least %d and fit on its device"
@@ -291,7 +300,8 @@ public final class MetadataRecovery implements Closeable {
   }
 
   /// Writes the superblock last, so the target looks blank until it is complete.
-  private static void copy(BlockDevice from, BlockDevice to, PoolProgressMonitor progress) throws IOException {
+  private static void copy(BlockDevice from, BlockDevice to, PoolProgressMonitor progress)
+      throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(COPY_BYTES);
       for (long offset = Superblock.BLOCK_BYTES; offset < from.sizeBytes(); offset += COPY_BYTES) {
@@ -308,7 +318,8 @@ public final class MetadataRecovery implements Closeable {
   }
 
   private FileDevice lock(Path path, FileDevice.AccessMode access) throws IOException {
-    var device = register(path.equals(into) ? FileDevice.open(path, access) : files.open(path, access));
+    var device =
+        register(path.equals(into) ? FileDevice.open(path, access) : files.open(path, access));
     device.lockExclusively();
     return device;
   }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// The result of a [MetadataRecovery]: the contents of the new metadata and the losses.
 ///
 /// @param candidates the best roots found, the selected one first; empty if no search was needed.
-///     After a search the pool may be at an earlier commit
+///   After a search the pool may be at an earlier commit
 /// @param candidateCount the total number of roots found
 /// @param losses sorted by thin id, then by offset
 /// @param metadata the path of the new metadata after installation
@@ -31,7 +31,7 @@ public record MetadataRecoveryReport(
   /// @param inSuperblock whether the possibly damaged superblock points to it
   /// @param noted whether the catalog's shutdown record names it and is still valid
   /// @param conflicts the number of inconsistencies with the catalog, with the device details or
-  ///     within its trees
+  ///   within its trees
   /// @param time the latest snapshot time in its mappings
   /// @param mappedBlocks the readable mappings of all its devices
   /// @param damagedNodes the number of unreadable nodes in its trees

@@ -5,14 +5,14 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTreeLoader;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.DataHoleMap;
-import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.metadata.DataBlockSize;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.repair.MappingTreeNode.NodeBounds;
@@ -161,7 +161,8 @@ final class MetadataRepairer {
   }
 
   /// A deleted device's id may have been reused, and the new device must not inherit its mappings.
-  private static boolean wasDeleted(@Nullable ThinDeviceDetails earlier, @Nullable ThinDeviceDetails last) {
+  private static boolean wasDeleted(
+      @Nullable ThinDeviceDetails earlier, @Nullable ThinDeviceDetails last) {
     return last == null
         || (earlier != null
             && (earlier.creationTime() != last.creationTime()
@@ -180,7 +181,8 @@ final class MetadataRepairer {
             named,
             catalog::countsAsDeleted);
     var ranked =
-        new MetadataRootFinder(source, new DataHoleMap(data, dataBlockBytes), progress).run(evidence);
+        new MetadataRootFinder(source, new DataHoleMap(data, dataBlockBytes), progress)
+            .run(evidence);
     if (ranked.isEmpty()) {
       throw unrecoverable();
     }
@@ -208,7 +210,9 @@ final class MetadataRepairer {
   /// A readable superblock takes precedence over the shutdown record.
   private @Nullable ShutdownRecord validShutdownRecord() {
     var shutdownRecord = catalog.shutdownRecord();
-    return superblock == null && shutdownRecord != null && shutdownRecord.matches(source) ? shutdownRecord : null;
+    return superblock == null && shutdownRecord != null && shutdownRecord.matches(source)
+        ? shutdownRecord
+        : null;
   }
 
   private static StorageException unrecoverable() {
@@ -300,7 +304,8 @@ final class MetadataRepairer {
       this.leaves = leaves;
     }
 
-    void copy(long block, NodeBounds bounds, @Nullable MappingTreeNode readAhead) throws IOException {
+    void copy(long block, NodeBounds bounds, @Nullable MappingTreeNode readAhead)
+        throws IOException {
       ThinPool.reportProgress(progress, copied, Math.max(copied, toCopy), "repairing the metadata");
       var known = copyOf(block);
       if (known != null && bounds.contains(known.firstKey(), known.lastKey())) {
@@ -328,7 +333,8 @@ final class MetadataRepairer {
     private void copyLeaf(MappingTreeNode old) throws IOException {
       var entries = builder.leaves();
       for (int i = 0; i < old.keys.length; i++) {
-        long valid = Math.clamp(dataBlocks - BlockMapping.dataBlock(old.values[i]), 0, old.lengths[i]);
+        long valid =
+            Math.clamp(dataBlocks - BlockMapping.dataBlock(old.values[i]), 0, old.lengths[i]);
         if (valid > 0) {
           builder.map(entries, old.keys[i], old.values[i], valid);
           latestTime = Math.max(latestTime, BlockMapping.time(old.values[i]));

@@ -5,8 +5,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTreeLoader;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.Superblock;
 import java.io.IOException;
 import java.util.HashMap;
@@ -49,7 +49,8 @@ final class MetadataRestorer {
     long claimed = dump.number("nr_data_blocks", Long.MAX_VALUE);
     if (claimed > capacity) {
       throw dump.parseError(
-          "the dump has %d data blocks, but the data device has only %d".formatted(claimed, capacity));
+          "the dump has %d data blocks, but the data device has only %d"
+              .formatted(claimed, capacity));
     }
     dataBlocks = claimed == 0 ? capacity : claimed; // a metadata snapshot records no count
   }
@@ -141,7 +142,8 @@ final class MetadataRestorer {
 
   private void advance(long begin, long end) throws StorageException {
     if (begin < nextBlock) {
-      throw dump.parseError("virtual block %d is out of order: it follows %d".formatted(begin, nextBlock - 1));
+      throw dump.parseError(
+          "virtual block %d is out of order: it follows %d".formatted(begin, nextBlock - 1));
     }
     nextBlock = end;
   }

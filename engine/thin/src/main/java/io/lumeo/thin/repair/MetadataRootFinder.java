@@ -1,18 +1,18 @@
 package io.lumeo.thin.repair;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.BTreeNodeReader;
 import io.lumeo.persistentdata.BTreeNodeView;
+import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.DataHoleMap;
-import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.metadata.DeviceDetailsLayout;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.DeviceDetailsLayout;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.MappingTreeNode.NodeBounds;
 import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
@@ -101,7 +101,7 @@ final class MetadataRootFinder {
   }
 
   /// @param timeTotal the total over its devices; of two trees with equal counts, the later has the
-  ///     higher total
+  ///   higher total
   private record DetailsTree(long root, long timeTotal) {}
 
   private final int blocks;
@@ -118,7 +118,8 @@ final class MetadataRootFinder {
   private final @Nullable SubtreeSummary[] summaries;
   private final Map<Long, DetailsTree> detailsByFingerprint = new HashMap<>();
 
-  MetadataRootFinder(BlockDevice device, DataHoleMap holes, PoolProgressMonitor progress) throws IOException {
+  MetadataRootFinder(BlockDevice device, DataHoleMap holes, PoolProgressMonitor progress)
+      throws IOException {
     this.blocks = (int) PoolMetadata.usableBlocks(device);
     this.scanner = new BTreeNodeReader(device, blocks);
     this.reader = new MappingTreeReader(device, blocks);
@@ -241,7 +242,10 @@ final class MetadataRootFinder {
     var shutdownRecord = evidence.shutdownRecord();
     long detailsRoot = paired == null ? 0 : paired.root();
     boolean noted = false;
-    if (shutdownRecord != null && shutdownRecord.mappingRoot() == root && listing.isComplete() && all.reused() == 0) {
+    if (shutdownRecord != null
+        && shutdownRecord.mappingRoot() == root
+        && listing.isComplete()
+        && all.reused() == 0) {
       noted = true;
       detailsRoot = shutdownRecord.detailsRoot();
     }

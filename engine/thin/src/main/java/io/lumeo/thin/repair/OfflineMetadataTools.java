@@ -9,7 +9,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
-/// throws [StorageException.Busy] if it is already locked. See [MetadataRecovery] for repair and restore.
+/// throws [StorageException.Busy] if it is already locked. See [MetadataRecovery] for repair and
+/// restore.
 public final class OfflineMetadataTools {
   private OfflineMetadataTools() {}
 
@@ -17,17 +18,20 @@ public final class OfflineMetadataTools {
   ///
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if the metadata cannot be read or the check is canceled
-  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress) throws IOException {
+  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
+      throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
       return new MetadataChecker(device, progress).run();
     }
   }
 
-  /// Like [#check(PoolFiles, PoolProgressMonitor)], for a device that the caller has opened and locked.
+  /// Like [#check(PoolFiles, PoolProgressMonitor)], for a device that the caller has opened and
+  /// locked.
   ///
   /// @throws IOException if the device cannot be read or the check is canceled
-  public static MetadataCheckReport check(BlockDevice metadata, PoolProgressMonitor progress) throws IOException {
+  public static MetadataCheckReport check(BlockDevice metadata, PoolProgressMonitor progress)
+      throws IOException {
     return new MetadataChecker(metadata, progress).run();
   }
 
@@ -36,7 +40,8 @@ public final class OfflineMetadataTools {
   ///
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if an I/O error occurs or the check is canceled
-  public static MetadataCheckReport clearNeedsCheck(PoolFiles files, PoolProgressMonitor progress) throws IOException {
+  public static MetadataCheckReport clearNeedsCheck(PoolFiles files, PoolProgressMonitor progress)
+      throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       device.lockExclusively();
       var found = new MetadataChecker(device, progress).run();
@@ -51,7 +56,8 @@ public final class OfflineMetadataTools {
   /// Writes the XML of `thin_dump`, with all mappings in full, and flushes `out`.
   ///
   /// @throws StorageException.Damaged at the first damage; the XML is then left unterminated
-  public static void dump(PoolFiles files, OutputStream out, PoolProgressMonitor progress) throws IOException {
+  public static void dump(PoolFiles files, OutputStream out, PoolProgressMonitor progress)
+      throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
       new MetadataDumper(device, out, progress).run();

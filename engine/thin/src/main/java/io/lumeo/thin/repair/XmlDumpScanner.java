@@ -2,8 +2,8 @@ package io.lumeo.thin.repair;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -101,8 +101,7 @@ final class XmlDumpScanner {
         "line %d of the dump: %s".formatted(line, message),
         RemedyAction.DUMP_POOL
             .of()
-            .withInstruction(
-                "use a complete dump of this pool from '{command}' or thin_dump"));
+            .withInstruction("use a complete dump of this pool from '{command}' or thin_dump"));
   }
 
   private void readAttribute() throws IOException {

@@ -25,8 +25,7 @@ final class ExternalOriginCache implements Closeable {
       return Path.of(text);
     } catch (InvalidPathException e) {
       throw new StorageException.InvalidArgument(
-          "invalid path '%s': %s"
-              .formatted(VolumeValidator.printable(text), e.getReason()));
+          "invalid path '%s': %s".formatted(VolumeValidator.printable(text), e.getReason()));
     }
   }
 

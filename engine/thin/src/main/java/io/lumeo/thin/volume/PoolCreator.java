@@ -23,7 +23,8 @@ public final class PoolCreator {
 
   private PoolCreator() {}
 
-  static void create(PoolFiles files, ThinVolumeManager.FormatOptions format, Instant now) throws IOException {
+  static void create(PoolFiles files, ThinVolumeManager.FormatOptions format, Instant now)
+      throws IOException {
     DataBlockSize.sectorsOf(format.dataBlockBytes());
     files.requireNoCatalog();
     var created = new ArrayList<Path>();
@@ -62,7 +63,8 @@ public final class PoolCreator {
     }
   }
 
-  private static void createCatalog(Path path, ThinVolumeManager.FormatOptions format, Instant now, List<Path> created)
+  private static void createCatalog(
+      Path path, ThinVolumeManager.FormatOptions format, Instant now, List<Path> created)
       throws IOException {
     if (!Files.exists(path)) {
       created.add(path);
@@ -83,7 +85,8 @@ public final class PoolCreator {
   }
 
   private static FileDevice openOrCreate(
-      PoolFiles files, Path path, long sizeBytes, String kind, List<Path> created) throws IOException {
+      PoolFiles files, Path path, long sizeBytes, String kind, List<Path> created)
+      throws IOException {
     if (Files.exists(path)) {
       return files.open(path, FileDevice.AccessMode.READ_WRITE);
     }

@@ -29,8 +29,8 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
         metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalog"));
   }
 
-  /// Returns the files for standalone metadata, for [io.lumeo.thin.repair.OfflineMetadataTools]. The data
-  /// path is `/dev/null`, so they cannot be opened as a pool.
+  /// Returns the files for standalone metadata, for [io.lumeo.thin.repair.OfflineMetadataTools].
+  /// The data path is `/dev/null`, so they cannot be opened as a pool.
   public static PoolFiles ofMetadata(Path metadata) {
     return of(metadata, Path.of("/dev/null"));
   }
@@ -74,10 +74,11 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
   /// Checks that no catalog claims the metadata for an existing pool.
   ///
   /// @throws StorageException.AlreadyExists if this catalog, or that of the metadata's pool
-  ///     directory, exists
+  ///   directory, exists
   public void requireNoCatalog() throws IOException {
     var dir = in(metadata.resolveSibling(""));
-    var candidates = dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
+    var candidates =
+        dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
     for (var candidate : candidates) {
       if (Files.exists(candidate) && Files.size(candidate) > 0) {
         throw new StorageException.AlreadyExists(

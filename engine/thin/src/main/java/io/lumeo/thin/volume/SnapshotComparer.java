@@ -28,7 +28,7 @@ final class SnapshotComparer {
     if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
       throw new StorageException.InvalidArgument(
           ("cannot compare '%s' and '%s': they have different external origins; request the"
-              + " full content of '%s' instead")
+                  + " full content of '%s' instead")
               .formatted(snapshot, since, snapshot));
     }
     try (var device = registry.open(newer.id());

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// @param sizeBytes the exported size of the device
 /// @param kind volume, snapshot or clone
 /// @param origin the name of the volume or snapshot it was created from, or null; kept when the
-///     origin is deleted
+///   origin is deleted
 /// @param createdAt the creation time, or null for a device created outside Lumeo
 /// @param quotaBytes the limit on its mapped bytes, or null for no limit
 /// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null

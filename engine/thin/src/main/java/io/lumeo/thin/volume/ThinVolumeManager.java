@@ -5,17 +5,17 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinDeviceUsage;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinDeviceDetails;
+import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.MetadataCheckReport;
 import io.lumeo.thin.repair.OfflineMetadataTools;
@@ -62,7 +62,7 @@ public final class ThinVolumeManager implements Closeable {
   /// A pool's physical and provisioned capacity, in bytes.
   ///
   /// @param virtualBytes the total size of all volumes, snapshots and clones, saturating at
-  ///     [Long#MAX_VALUE]
+  ///   [Long#MAX_VALUE]
   /// @param virtualBytesWithoutSnapshots the total excluding snapshots
   public record Capacity(
       PoolStatus status,
@@ -118,7 +118,8 @@ public final class ThinVolumeManager implements Closeable {
     return create(files, format, PoolClock.system());
   }
 
-  static ThinVolumeManager create(PoolFiles files, FormatOptions format, PoolClock clock) throws IOException {
+  static ThinVolumeManager create(PoolFiles files, FormatOptions format, PoolClock clock)
+      throws IOException {
     PoolCreator.create(files, format, clock.now());
     return open(files, null, clock);
   }
@@ -141,7 +142,8 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.Busy if it is already open; the message names the lock holder
   /// @throws StorageException.NotFound if a file is missing
   /// @throws StorageException.Damaged if the metadata is invalid or damaged
-  public static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options) throws IOException {
+  public static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options)
+      throws IOException {
     return open(files, options, PoolClock.system());
   }
 
@@ -167,7 +169,10 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   private static ThinVolumeManager open(
-      PoolFiles files, @Nullable PoolOptions options, PoolClock clock, PoolProgressMonitor reclaimProgress)
+      PoolFiles files,
+      @Nullable PoolOptions options,
+      PoolClock clock,
+      PoolProgressMonitor reclaimProgress)
       throws IOException {
     boolean readOnly = options != null && options.readOnly();
     var access = readOnly ? FileDevice.AccessMode.READ_ONLY : FileDevice.AccessMode.READ_WRITE;
@@ -400,7 +405,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if the data would shrink
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
-  ///     occurs
+  ///   occurs
   public void extendData(long newBytes) throws IOException {
     pool.extendData(newBytes);
   }
@@ -521,7 +526,8 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
-  public ThinVolume createSnapshot(String name, String origin, Set<String> tags) throws IOException {
+  public ThinVolume createSnapshot(String name, String origin, Set<String> tags)
+      throws IOException {
     return createSnapshots(List.of(new SnapshotRequest(name, get(origin).id(), tags))).getFirst();
   }
 
@@ -546,8 +552,8 @@ public final class ThinVolumeManager implements Closeable {
   /// @param quotaBytes the limit on the clone's mapped bytes, or null to inherit the origin's
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
-  public ThinVolume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
-      throws IOException {
+  public ThinVolume createClone(
+      String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes) throws IOException {
     return creator.createClone(name, origin, tags, quotaBytes);
   }
 
@@ -615,7 +621,7 @@ public final class ThinVolumeManager implements Closeable {
   /// needs a data block if the new end is inside a shared one.
   ///
   /// @throws StorageException.Busy on a concurrent resize or rollback; a shrink may already have
-  ///     freed part of the earlier content
+  ///   freed part of the earlier content
   public ThinVolume resize(String name, long sizeBytes) throws IOException {
     VolumeValidator.checkSize(sizeBytes);
     return resize(get(name).id(), sizeBytes);
@@ -741,7 +747,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @param since the name of the base snapshot, or null to compare with an empty volume
   /// @param begin the byte offset to start at; to resume, pass the end of the last extent
   /// @throws StorageException.InvalidArgument if either is not a snapshot, or their external
-  ///     origins differ
+  ///   origins differ
   public void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
       throws IOException {
     comparer.changes(snapshot, since, begin, visitor);
@@ -796,7 +802,8 @@ public final class ThinVolumeManager implements Closeable {
   /// Checks the structure and the metadata and data reference counts of a closed pool.
   ///
   /// @throws StorageException.Busy if the pool is open
-  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress) throws IOException {
+  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
+      throws IOException {
     return OfflineMetadataTools.check(files, progress);
   }
 }

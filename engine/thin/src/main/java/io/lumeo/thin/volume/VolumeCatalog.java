@@ -3,9 +3,9 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.AutoExtendConfig;
-import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.ThinId;
 import java.io.Closeable;
 import java.io.IOException;
@@ -67,8 +67,8 @@ import org.jspecify.annotations.Nullable;
 /// The last line may be `closed` with a [ShutdownRecord]. It is not part of the journal: the next
 /// change or commit truncates it.
 ///
-/// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and [#uuid(ThinVolume)] are
-/// called without its lock.
+/// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and
+/// [#uuid(ThinVolume)] are called without its lock.
 public final class VolumeCatalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
@@ -94,7 +94,7 @@ public final class VolumeCatalog implements Closeable {
   /// The catalog entry of one device.
   ///
   /// @param creationTime the device's creation time on the snapshot clock, which detects reuse of
-  ///     its id outside Lumeo
+  ///   its id outside Lumeo
   /// @param originId the id of the device it was created from, even if since deleted, or null
   public record Entry(
       ThinVolume volume, long transactionId, int creationTime, @Nullable ThinId originId) {
@@ -214,7 +214,12 @@ public final class VolumeCatalog implements Closeable {
         damaged++;
         continue;
       }
-      replayLine(new String(content, begin + RECORD_OFFSET, stop - begin - RECORD_OFFSET, StandardCharsets.UTF_8));
+      replayLine(
+          new String(
+              content,
+              begin + RECORD_OFFSET,
+              stop - begin - RECORD_OFFSET,
+              StandardCharsets.UTF_8));
       needsRewrite = damaged > 0;
       end = shutdownRecord == null ? next : begin;
     }
@@ -476,8 +481,8 @@ public final class VolumeCatalog implements Closeable {
     setOptions(first);
   }
 
-  /// Appends the shutdown record after the journal, when it [is due][#isShutdownRecordDue]. A torn record is
-  /// ignored on load.
+  /// Appends the shutdown record after the journal, when it [is due][#isShutdownRecordDue]. A torn
+  /// record is ignored on load.
   synchronized void writeShutdownRecord(ShutdownRecord closing) throws IOException {
     shutdownRecordDue = false;
     shutdownRecord = closing;
@@ -619,8 +624,7 @@ public final class VolumeCatalog implements Closeable {
       full.initCause(cause);
       return full;
     }
-    return new IOException(
-        "cannot write %s: %s".formatted(file, cause.getMessage()), cause);
+    return new IOException("cannot write %s: %s".formatted(file, cause.getMessage()), cause);
   }
 
   /// The change is already durable, so a failed compaction does not fail it. Compaction is retried

@@ -1,10 +1,10 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
-import io.lumeo.thin.ThinPoolMessage;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.ThinPoolMessage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -148,7 +148,9 @@ final class VolumeCreator {
   }
 
   List<ThinVolume> createFromOrigins(
-      List<ThinVolumeManager.SnapshotRequest> requests, ThinVolume.Kind kind, @Nullable Long quotaBytes)
+      List<ThinVolumeManager.SnapshotRequest> requests,
+      ThinVolume.Kind kind,
+      @Nullable Long quotaBytes)
       throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
@@ -159,8 +161,7 @@ final class VolumeCreator {
         VolumeValidator.validateTags(request.tags());
         if (!requested.add(request.name())) {
           throw new StorageException.AlreadyExists(
-              "'%s' appears twice in one batch; choose another name"
-                  .formatted(request.name()));
+              "'%s' appears twice in one batch; choose another name".formatted(request.name()));
         }
       }
       if (requests.isEmpty()) {
@@ -182,7 +183,9 @@ final class VolumeCreator {
                 origin.name(),
                 now,
                 VolumeValidator.validateTags(request.tags()),
-                kind == ThinVolume.Kind.CLONE && quotaBytes == null ? origin.quotaBytes() : quotaBytes,
+                kind == ThinVolume.Kind.CLONE && quotaBytes == null
+                    ? origin.quotaBytes()
+                    : quotaBytes,
                 origin.externalOrigin());
         created.add(volume);
         pairs.add(new ThinPool.SnapshotPair(volume.id(), origin.id()));

@@ -1,10 +1,10 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 
 /// Deletes volumes. A large one loses its name immediately and is unmapped incrementally, outside
@@ -89,8 +89,7 @@ final class VolumeDeleter {
           e.getMessage());
     }
     try (var _ = registry.lock()) {
-      boolean remains =
-          registry.names().isUnlinked(id); // otherwise its id may have been reused
+      boolean remains = registry.names().isUnlinked(id); // otherwise its id may have been reused
       if (remains) {
         registry.queueDeletion(id);
       }

@@ -3,11 +3,11 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -106,7 +106,8 @@ public final class VolumeRegistry implements Closeable {
         pendingDeletions.add(volume.id());
       } else if (!names.contains(volume.name())) {
         names.bind(volume.name(), volume.id());
-        if (VolumeValidator.isDefaultName(volume.name()) && mappedSize(volume.id()) > volume.sizeBytes()) {
+        if (VolumeValidator.isDefaultName(volume.name())
+            && mappedSize(volume.id()) > volume.sizeBytes()) {
           grown.add(entry(volume.withSize(mappedSize(volume.id()))));
         }
       }
@@ -162,7 +163,8 @@ public final class VolumeRegistry implements Closeable {
     foreignSizes.remove(id);
   }
 
-  public static boolean matchesDevice(VolumeCatalog.Entry entry, @Nullable ThinDeviceDetails details) {
+  public static boolean matchesDevice(
+      VolumeCatalog.Entry entry, @Nullable ThinDeviceDetails details) {
     return details != null
         && details.creationTime() == entry.creationTime()
         && details.transactionId() == entry.transactionId();
@@ -224,8 +226,7 @@ public final class VolumeRegistry implements Closeable {
     try {
       return (pool.highestMappedBlock(id) + 1) * pool.dataBlockBytes();
     } catch (IOException e) {
-      LOG.log(
-          System.Logger.Level.WARNING, "cannot determine the size of thin device " + id, e);
+      LOG.log(System.Logger.Level.WARNING, "cannot determine the size of thin device " + id, e);
       return 0;
     }
   }
@@ -306,7 +307,8 @@ public final class VolumeRegistry implements Closeable {
 
   VolumeCatalog.Entry entry(ThinVolume volume, @Nullable ThinId originId) throws IOException {
     var details = pool.details(volume.id());
-    return new VolumeCatalog.Entry(volume, details.transactionId(), details.creationTime(), originId);
+    return new VolumeCatalog.Entry(
+        volume, details.transactionId(), details.creationTime(), originId);
   }
 
   ThinVolume rename(String name, String newName) throws IOException {

@@ -1,9 +1,9 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 
 /// Grows and shrinks volumes, and detects a concurrent resize or rollback. Thread-safe.
@@ -31,7 +31,9 @@ final class VolumeResizer {
   }
 
   private ThinVolume resize(ThinVolume before, long sizeBytes) throws IOException {
-    return sizeBytes < before.sizeBytes() ? shrink(before, sizeBytes) : recordSize(before, sizeBytes);
+    return sizeBytes < before.sizeBytes()
+        ? shrink(before, sizeBytes)
+        : recordSize(before, sizeBytes);
   }
 
   private ThinVolume requireResizable(ThinId id) throws IOException {
@@ -64,8 +66,8 @@ final class VolumeResizer {
     }
   }
 
-  private static ThinDevice.PendingShrink shrink(ThinDevice device, ThinVolume before, long sizeBytes)
-      throws IOException {
+  private static ThinDevice.PendingShrink shrink(
+      ThinDevice device, ThinVolume before, long sizeBytes) throws IOException {
     try {
       return device.shrink(sizeBytes);
     } catch (StorageException.Busy e) {
@@ -86,7 +88,8 @@ final class VolumeResizer {
   }
 
   /// Resets open handles to the catalog's size after a failed shrink.
-  private void restoreCatalogSize(ThinDevice device, ThinDevice.PendingShrink shrink, Exception cause) {
+  private void restoreCatalogSize(
+      ThinDevice device, ThinDevice.PendingShrink shrink, Exception cause) {
     try (var _ = registry.lock()) {
       device.abortShrink(shrink, registry.requireVolume(device.id()).sizeBytes());
     } catch (StorageException e) {

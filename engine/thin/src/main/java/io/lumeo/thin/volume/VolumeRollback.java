@@ -2,9 +2,9 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.function.UnaryOperator;
@@ -20,7 +20,11 @@ final class VolumeRollback {
   private final VolumeDeleter deleter;
 
   VolumeRollback(
-      ThinPool pool, VolumeCatalog catalog, PoolClock clock, VolumeRegistry registry, VolumeDeleter deleter) {
+      ThinPool pool,
+      VolumeCatalog catalog,
+      PoolClock clock,
+      VolumeRegistry registry,
+      VolumeDeleter deleter) {
     this.pool = pool;
     this.catalog = catalog;
     this.clock = clock;
@@ -58,7 +62,8 @@ final class VolumeRollback {
       throws IOException {
     if (registry.isIntact()) { // otherwise the pool rejects the rollback
       int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
-      catalog.put(registry.entry(target), new VolumeCatalog.PendingRollback(registry.entry(after), tick));
+      catalog.put(
+          registry.entry(target), new VolumeCatalog.PendingRollback(registry.entry(after), tick));
     }
     var displaced =
         registry.isIntact() && deleter.isLarge(target.id())

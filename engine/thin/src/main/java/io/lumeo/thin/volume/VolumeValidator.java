@@ -28,7 +28,7 @@ public final class VolumeValidator {
     if (!NAME.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new StorageException.InvalidArgument(
           ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
-              + " '-', not starting with '-'")
+                  + " '-', not starting with '-'")
               .formatted(printable(name)));
     }
   }

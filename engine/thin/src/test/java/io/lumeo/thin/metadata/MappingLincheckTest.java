@@ -3,8 +3,8 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeMap;
@@ -66,7 +66,8 @@ public final class MappingLincheckTest {
 
   @Operation(nonParallelGroup = "metadata lock")
   public void snapshot() throws IOException {
-    metadata.createSnapshots(List.of(new ThinPool.SnapshotPair(new ThinId(nextSnapshot++), device.id)));
+    metadata.createSnapshots(
+        List.of(new ThinPool.SnapshotPair(new ThinId(nextSnapshot++), device.id)));
   }
 
   @Operation(nonParallelGroup = "metadata lock")

@@ -28,13 +28,13 @@ import io.lumeo.block.SliceDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.MetadataImage;
-import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.volume.VolumeCatalog;
@@ -206,7 +206,8 @@ class MetadataCheckerTest {
         damage("misplaced node", "misdirected", MetadataCheckerTest::misplace),
         damage("node flags 3", "invalid flags 3", image -> image.setU32(leaf(image), FLAGS, 3)),
         damage("253 entries", "253", image -> image.setU32(leaf(image), MAX_ENTRIES, 253)),
-        damage("unsorted keys", "out of order", image -> image.setU64(leaf(image), image.key(1), 0)),
+        damage(
+            "unsorted keys", "out of order", image -> image.setU64(leaf(image), image.key(1), 0)),
         damage("under-full leaf", "only 80", image -> image.setU32(leaf(image), NR_ENTRIES, 80)),
         damage(
             "too many entries",
@@ -370,7 +371,9 @@ class MetadataCheckerTest {
             "there are only 5000",
             image ->
                 image.setU64(
-                    leaf(image), image.value(leaf(image), 0, 8), BlockMapping.pack(DATA_BLOCKS, 0))),
+                    leaf(image),
+                    image.value(leaf(image), 0, 8),
+                    BlockMapping.pack(DATA_BLOCKS, 0))),
         damage(
             "data nr_allocated",
             "allocated",
@@ -454,7 +457,10 @@ class MetadataCheckerTest {
             "root out of reach",
             "metadata block 1099511627776 ",
             image -> image.setU64(0, METADATA_MAP + BITMAP_ROOT, 1L << 40)),
-        damage("block count", "size of 0 blocks", image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, 0)));
+        damage(
+            "block count",
+            "size of 0 blocks",
+            image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, 0)));
   }
 
   @ParameterizedTest
@@ -478,8 +484,7 @@ class MetadataCheckerTest {
 
   @ParameterizedTest
   @MethodSource("spaceMapDamages")
-  void openingWithoutTheMetadataSpaceMapGivesAOneLineError(Damage damage)
-      throws IOException {
+  void openingWithoutTheMetadataSpaceMapGivesAOneLineError(Damage damage) throws IOException {
     var image = clean();
     damage.change().apply(image);
     var device = image.device();

@@ -10,22 +10,22 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.MetadataImage;
+import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SharingModel;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinDump;
-import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
 import io.lumeo.thin.repair.MetadataRecoveryReport.DataLoss;
-import io.lumeo.thin.volume.VolumeCatalog;
+import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
+import io.lumeo.thin.volume.VolumeCatalog;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -88,7 +88,8 @@ class MetadataRecoveryIT {
     assertThat(report.losses())
         .containsExactly(
             new DataLoss("db", 0, DataLoss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK),
-            new DataLoss("monday", 1, DataLoss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK));
+            new DataLoss(
+                "monday", 1, DataLoss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK));
     assertThat(Files.readAllBytes(directory.resolve("pool.meta.damaged"))).isEqualTo(damaged);
     assertThat(directory.resolve("pool.meta.damaged.catalog"))
         .hasSameBinaryContentAs(files.catalog());
@@ -136,7 +137,8 @@ class MetadataRecoveryIT {
     assertSameMappings();
   }
 
-  private static void change(ThinVolumeManager volumes, Random random, String newName) throws IOException {
+  private static void change(ThinVolumeManager volumes, Random random, String newName)
+      throws IOException {
     var others = volumes.list().stream().filter(volume -> !volume.name().equals("db")).toList();
     long block = random.nextInt(WRITTEN);
     switch (random.nextInt(5)) {
@@ -144,7 +146,8 @@ class MetadataRecoveryIT {
       case 1 -> write(volumes, "db", block, block + 1 + random.nextInt(5), 4);
       case 2 -> {
         if (!others.isEmpty()) {
-          volumes.delete(others.get(random.nextInt(others.size())).name(), PoolProgressMonitor.NONE);
+          volumes.delete(
+              others.get(random.nextInt(others.size())).name(), PoolProgressMonitor.NONE);
         }
       }
       default -> discard(volumes, block, 1 + random.nextInt(40));
@@ -199,8 +202,7 @@ class MetadataRecoveryIT {
   /// The root from before the discard has the most mappings, but some of them lead to holes.
   @ParameterizedTest
   @ValueSource(ints = {0, 16, 40})
-  void afterACrashDataHolesIdentifyTheRootAfterADiscard(int writtenAfterwards)
-      throws IOException {
+  void afterACrashDataHolesIdentifyTheRootAfterADiscard(int writtenAfterwards) throws IOException {
     byte[] crashed;
     try (var volumes = ThinVolumeManager.open(files, null)) {
       write(volumes, "db", WRITTEN + 100, WRITTEN + 164, 4);
@@ -229,7 +231,8 @@ class MetadataRecoveryIT {
     var metadata = new CrashingDisk(2 << 20);
     metadata.write(0, MemorySegment.ofArray(Files.readAllBytes(files.metadata())));
     var data = new NullDataDevice(3000 * BLOCK);
-    try (var volumes = ThinVolumeManager.open(files, metadata, data, null, new SimulatedPoolClock())) {
+    try (var volumes =
+        ThinVolumeManager.open(files, metadata, data, null, new SimulatedPoolClock())) {
       metadata.inject((operation, _, _) -> {
         if (operation != DiskFault.Operation.READ) {
           assertThat(files.catalog()).content().doesNotContain(" closed ");
@@ -255,7 +258,8 @@ class MetadataRecoveryIT {
   /// Like a kernel commit, which leaves the recorded roots intact.
   @Test
   void shutdownRecordIsIgnoredAfterAForeignCommit() throws IOException {
-    try (var volumes = ThinVolumeManager.open(files.withCatalog(directory.resolve("other")), null)) {
+    try (var volumes =
+        ThinVolumeManager.open(files.withCatalog(directory.resolve("other")), null)) {
       volumes.message("create_snap 7 0");
     }
     image = MetadataImage.of(files.metadata());
@@ -283,11 +287,14 @@ class MetadataRecoveryIT {
       for (long block = 1; block < image.blocks(); block++) {
         device.write(block * MetadataImage.BLOCK, image.block(block));
       }
-      return new MetadataRepairer(device, catalog, data, 0, PoolProgressMonitor.NONE).findDevices(0).getFirst();
+      return new MetadataRepairer(device, catalog, data, 0, PoolProgressMonitor.NONE)
+          .findDevices(0)
+          .getFirst();
     }
   }
 
-  private static void discard(ThinVolumeManager volumes, long block, long count) throws IOException {
+  private static void discard(ThinVolumeManager volumes, long block, long count)
+      throws IOException {
     try (var db = volumes.open("db")) {
       db.discard(block * BLOCK, count * BLOCK);
       db.flush();
@@ -407,7 +414,8 @@ class MetadataRecoveryIT {
     history(random);
     for (var xml : List.of(dump, ThinTools.dump(files.metadata()))) {
       restore(xml);
-      assertThat(ThinDump.parse(ThinDump.dumpWithLumeo(files.metadata()))).isEqualTo(ThinDump.parse(dump));
+      assertThat(ThinDump.parse(ThinDump.dumpWithLumeo(files.metadata())))
+          .isEqualTo(ThinDump.parse(dump));
       Files.delete(directory.resolve("pool.meta.replaced"));
     }
   }
@@ -475,7 +483,8 @@ class MetadataRecoveryIT {
     assertThat(ThinDump.dumpWithLumeo(files.metadata())).isEqualTo(xml);
     new MetadataFileCorruptor(files.metadata()).damage(1000L * MetadataImage.BLOCK);
     assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).problems()).hasSize(1);
-    assertThatThrownBy(() -> ThinDump.dumpWithLumeo(files.metadata())).hasMessageContaining("block 1000");
+    assertThatThrownBy(() -> ThinDump.dumpWithLumeo(files.metadata()))
+        .hasMessageContaining("block 1000");
     assertThat(repair(0, 0).dataBlocksUsed()).isEqualTo(2_100_000 - 252);
   }
 
@@ -511,7 +520,8 @@ class MetadataRecoveryIT {
     ExternalTool.named("thin_repair").run("-i", damaged, "-o", files.metadata()).expectSuccess();
 
     assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
-    assertThat(OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE).staleHints()).isZero();
+    assertThat(OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE).staleHints())
+        .isZero();
     assertServes();
   }
 
@@ -553,11 +563,13 @@ class MetadataRecoveryIT {
     try (var recovery = new MetadataRecovery(files, null, 0)) {
       return installed(
           recovery,
-          recovery.restore(Files.writeString(directory.resolve("dump.xml"), xml), PoolProgressMonitor.NONE));
+          recovery.restore(
+              Files.writeString(directory.resolve("dump.xml"), xml), PoolProgressMonitor.NONE));
     }
   }
 
-  private MetadataRecoveryReport installed(MetadataRecovery recovery, MetadataRecoveryReport report) throws IOException {
+  private MetadataRecoveryReport installed(MetadataRecovery recovery, MetadataRecoveryReport report)
+      throws IOException {
     recovery.install(PoolProgressMonitor.NONE);
     ThinTools.expectClean(files.metadata());
     return report;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

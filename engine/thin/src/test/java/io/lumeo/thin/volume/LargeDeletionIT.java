@@ -200,8 +200,7 @@ class LargeDeletionIT {
     return copy;
   }
 
-  private static void assertAllReclaimed(PoolFiles pool, long expectedBlocks)
-      throws IOException {
+  private static void assertAllReclaimed(PoolFiles pool, long expectedBlocks) throws IOException {
     try (var found = open(pool)) {
       assertThat(names(found)).doesNotContain("large").noneMatch(name -> name.startsWith("thin-"));
       assertThat(found.status().dataUsedBlocks()).isEqualTo(expectedBlocks);
@@ -242,7 +241,8 @@ class LargeDeletionIT {
     volumes.delete("large", PoolProgressMonitor.NONE);
     assertThat(names()).containsExactly("small", "s");
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + LARGE);
-    assertThat(volumes.usage("s", PoolProgressMonitor.NONE).exclusiveBytes()).isEqualTo(LARGE * BLOCK);
+    assertThat(volumes.usage("s", PoolProgressMonitor.NONE).exclusiveBytes())
+        .isEqualTo(LARGE * BLOCK);
   }
 
   @Test

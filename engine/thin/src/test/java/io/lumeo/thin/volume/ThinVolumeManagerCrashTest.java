@@ -9,10 +9,10 @@ import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.CrashingDirectory;
 import io.lumeo.thin.CrashingFileSystem;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -144,7 +144,8 @@ class ThinVolumeManagerCrashTest {
 
     private static ThinVolumeManager open(
         CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
-      return ThinVolumeManager.open(files(directory), metadata, data, null, new SimulatedPoolClock());
+      return ThinVolumeManager.open(
+          files(directory), metadata, data, null, new SimulatedPoolClock());
     }
 
     private void crash() {
@@ -184,7 +185,8 @@ class ThinVolumeManagerCrashTest {
       return found;
     }
 
-    private static List<Integer> firstBytes(ThinVolumeManager volumes, String name) throws IOException {
+    private static List<Integer> firstBytes(ThinVolumeManager volumes, String name)
+        throws IOException {
       var values = new ArrayList<Integer>(Collections.nCopies(MAX_BLOCKS, 0));
       try (var device = volumes.open(name)) {
         var first = MemorySegment.ofArray(new byte[1]);
@@ -246,7 +248,10 @@ class ThinVolumeManagerCrashTest {
     /// Applies a change that results in `after`, with the permitted intermediate states in
     /// `between`.
     private void change(
-        String what, Map<String, VolumeState> after, List<Map<String, VolumeState>> between, Work work)
+        String what,
+        Map<String, VolumeState> after,
+        List<Map<String, VolumeState>> between,
+        Work work)
         throws IOException {
       log.add(what);
       possible = new HashSet<>(between);
@@ -310,10 +315,12 @@ class ThinVolumeManagerCrashTest {
         var name = newName();
         var origin = any(true);
         var from = now.get(origin);
-        requests.add(new ThinVolumeManager.SnapshotRequest(name, volumes.get(origin).id(), Set.of("kept")));
+        requests.add(
+            new ThinVolumeManager.SnapshotRequest(name, volumes.get(origin).id(), Set.of("kept")));
         after.put(
             name,
-            new VolumeState(ThinVolume.Kind.SNAPSHOT, from.blocks(), origin, Set.of("kept"), from.bytes()));
+            new VolumeState(
+                ThinVolume.Kind.SNAPSHOT, from.blocks(), origin, Set.of("kept"), from.bytes()));
       }
       change("snapshots " + requests, after, List.of(), () -> volumes.createSnapshots(requests));
     }
@@ -327,7 +334,9 @@ class ThinVolumeManagerCrashTest {
       change(
           "clone %s of %s".formatted(name, origin),
           nowWith(
-              name, new VolumeState(ThinVolume.Kind.CLONE, from.blocks(), origin, Set.of(), from.bytes())),
+              name,
+              new VolumeState(
+                  ThinVolume.Kind.CLONE, from.blocks(), origin, Set.of(), from.bytes())),
           List.of(),
           () -> volumes.createClone(name, origin, Set.of()));
     }
@@ -339,7 +348,11 @@ class ThinVolumeManagerCrashTest {
           nowWith(
               name,
               new VolumeState(
-                  ThinVolume.Kind.SNAPSHOT, from.blocks(), from.origin(), from.tags(), from.bytes())),
+                  ThinVolume.Kind.SNAPSHOT,
+                  from.blocks(),
+                  from.origin(),
+                  from.tags(),
+                  from.bytes())),
           List.of(),
           () -> volumes.freeze(volumes.get(name).id()));
     }
@@ -361,7 +374,8 @@ class ThinVolumeManagerCrashTest {
     private void delete(ThinVolumeManager volumes, String name) throws IOException {
       var after = new TreeMap<>(now);
       after.remove(name);
-      change("delete " + name, after, List.of(), () -> volumes.delete(name, PoolProgressMonitor.NONE));
+      change(
+          "delete " + name, after, List.of(), () -> volumes.delete(name, PoolProgressMonitor.NONE));
     }
 
     /// After any power failure, the volume is at least as large as its content.

@@ -9,15 +9,15 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.AutoExtendConfig;
-import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.DiscardMode;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.SnapshotClockTest;
+import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -579,7 +579,8 @@ class ThinVolumeManagerTest {
       assertThatThrownBy(() ->
               volumes.createSnapshots(
                   List.of(
-                      new ThinVolumeManager.SnapshotRequest("sd", volumes.get("a").id(), Set.of()), wrong)))
+                      new ThinVolumeManager.SnapshotRequest("sd", volumes.get("a").id(), Set.of()),
+                      wrong)))
           .isInstanceOf(StorageException.class);
     }
     assertThat(volumes.createSnapshots(List.of())).isEmpty();
@@ -910,14 +911,18 @@ class ThinVolumeManagerTest {
   void usageSeparatesSharedAndExclusiveBytes() throws IOException {
     volume("v", 16 * MIB);
     write("v", 0, 4 * MIB, 1);
-    assertThat(volumes.usage("v", PoolProgressMonitor.NONE)).isEqualTo(new ThinDeviceUsage(4 * MIB, 4 * MIB, 0));
+    assertThat(volumes.usage("v", PoolProgressMonitor.NONE))
+        .isEqualTo(new ThinDeviceUsage(4 * MIB, 4 * MIB, 0));
 
     snapshot("s", "v");
-    assertThat(volumes.usage("v", PoolProgressMonitor.NONE)).isEqualTo(new ThinDeviceUsage(4 * MIB, 0, 4 * MIB));
+    assertThat(volumes.usage("v", PoolProgressMonitor.NONE))
+        .isEqualTo(new ThinDeviceUsage(4 * MIB, 0, 4 * MIB));
 
     write("v", 0, MIB, 2);
-    assertThat(volumes.usage("v", PoolProgressMonitor.NONE)).isEqualTo(new ThinDeviceUsage(4 * MIB, MIB, 3 * MIB));
-    assertThat(volumes.usage("s", PoolProgressMonitor.NONE)).isEqualTo(new ThinDeviceUsage(4 * MIB, MIB, 3 * MIB));
+    assertThat(volumes.usage("v", PoolProgressMonitor.NONE))
+        .isEqualTo(new ThinDeviceUsage(4 * MIB, MIB, 3 * MIB));
+    assertThat(volumes.usage("s", PoolProgressMonitor.NONE))
+        .isEqualTo(new ThinDeviceUsage(4 * MIB, MIB, 3 * MIB));
   }
 
   @Test
@@ -1032,8 +1037,7 @@ class ThinVolumeManagerTest {
   }
 
   @Test
-  void committedRollbackSetsSizeAndOriginAfterACrash()
-      throws IOException {
+  void committedRollbackSetsSizeAndOriginAfterACrash() throws IOException {
     var base = directory.resolve("base.img");
     Files.write(base, filled(MIB, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", MIB, Set.of(), null, base.toString());

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.TestRepetitions;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.TestRepetitions;
 import io.lumeo.thin.AutoExtendConfig;
-import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ShutdownRecord;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

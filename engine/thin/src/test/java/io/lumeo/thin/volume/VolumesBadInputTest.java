@@ -9,10 +9,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.FormatIT;
 import io.lumeo.thin.MetadataImage;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import java.io.IOException;
@@ -56,7 +56,8 @@ class VolumesBadInputTest {
   }
 
   private static ThinVolumeManager.FormatOptions format(long dataBytes, long metadataBytes) {
-    return new ThinVolumeManager.FormatOptions(BLOCK, dataBytes, metadataBytes, PoolOptions.DEFAULT);
+    return new ThinVolumeManager.FormatOptions(
+        BLOCK, dataBytes, metadataBytes, PoolOptions.DEFAULT);
   }
 
   @Test
@@ -114,8 +115,9 @@ class VolumesBadInputTest {
     assertRefused(StorageException.NotFound.class, "pool.meta");
     assertThatThrownBy(() -> ThinVolumeManager.check(files, PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(
-            () -> OfflineMetadataTools.dump(files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
+    assertThatThrownBy(() ->
+            OfflineMetadataTools.dump(
+                files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
     assertThatThrownBy(() -> OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
@@ -222,15 +224,18 @@ class VolumesBadInputTest {
       assertRefused(StorageException.Busy.class, pid);
       assertThatThrownBy(() -> ThinVolumeManager.check(files, PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
-      assertThatThrownBy(
-              () -> OfflineMetadataTools.dump(files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
+      assertThatThrownBy(() ->
+              OfflineMetadataTools.dump(
+                  files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
-      assertThatThrownBy(() -> OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE))
+      assertThatThrownBy(
+              () -> OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
       assertThat(first.list()).hasSize(2);
     }
     var same = PoolFiles.of(files.metadata(), files.metadata());
-    assertThatThrownBy(() -> ThinVolumeManager.open(same, null)).isInstanceOf(StorageException.Busy.class);
+    assertThatThrownBy(() -> ThinVolumeManager.open(same, null))
+        .isInstanceOf(StorageException.Busy.class);
     ThinVolumeManager.open(files, null).close();
   }
 
@@ -369,8 +374,9 @@ class VolumesBadInputTest {
     var empty = Files.createDirectory(directory.resolve("empty"));
     var there = PoolFiles.in(empty);
     for (long block : new long[] {0, -1, 512, 32 << 10, (64 << 10) + 512, 96 << 10, 2L << 30}) {
-      assertThatThrownBy(
-              () -> ThinVolumeManager.create(there, new ThinVolumeManager.FormatOptions(block, MIB, MIB, PoolOptions.DEFAULT)))
+      assertThatThrownBy(() ->
+              ThinVolumeManager.create(
+                  there, new ThinVolumeManager.FormatOptions(block, MIB, MIB, PoolOptions.DEFAULT)))
           .as("block of " + block)
           .isInstanceOf(StorageException.InvalidArgument.class);
     }
@@ -387,8 +393,8 @@ class VolumesBadInputTest {
           .isInstanceOf(StorageException.InvalidArgument.class);
     }
     assertThat(empty).isEmptyDirectory();
-    assertThatThrownBy(
-            () -> ThinVolumeManager.create(PoolFiles.in(directory.resolve("missing")), format(MIB, MIB)))
+    assertThatThrownBy(() ->
+            ThinVolumeManager.create(PoolFiles.in(directory.resolve("missing")), format(MIB, MIB)))
         .isInstanceOf(StorageException.NotFound.class);
   }
 
@@ -400,7 +406,8 @@ class VolumesBadInputTest {
     Files.write(there.data(), new byte[(int) (5 * MIB)]);
     var format = new ThinVolumeManager.FormatOptions(BLOCK, 0, 0, PoolOptions.DEFAULT);
     var nowhere = there.withCatalog(other.resolve("missing/catalog"));
-    assertThatThrownBy(() -> ThinVolumeManager.create(nowhere, format)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> ThinVolumeManager.create(nowhere, format))
+        .isInstanceOf(IOException.class);
 
     try (var volumes = ThinVolumeManager.create(there, format)) {
       assertThat(volumes.status().dataTotalBytes()).isEqualTo(5 * MIB);
@@ -412,9 +419,11 @@ class VolumesBadInputTest {
   @Test
   void theMetadataIsAsLargeAsTheDataWillNeed() throws IOException {
     var other = Files.createDirectory(directory.resolve("other"));
-    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(MIB, (1L << 20) * BLOCK));
+    var options =
+        PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(MIB, (1L << 20) * BLOCK));
     try (var volumes =
-        ThinVolumeManager.create(PoolFiles.in(other), new ThinVolumeManager.FormatOptions(BLOCK, 8 * MIB, 0, options))) {
+        ThinVolumeManager.create(
+            PoolFiles.in(other), new ThinVolumeManager.FormatOptions(BLOCK, 8 * MIB, 0, options))) {
       assertThat(volumes.status().metadataTotalBytes()).isEqualTo(64 * MIB);
       assertThat(volumes.options()).isEqualTo(options);
     }
@@ -448,7 +457,9 @@ class VolumesBadInputTest {
     Files.write(files.metadata(), after);
     Files.write(files.catalog(), catalog);
     try (var volumes = ThinVolumeManager.open(files, null)) {
-      assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("v", "s", "a", "b", "c");
+      assertThat(volumes.list())
+          .extracting(ThinVolume::name)
+          .containsExactly("v", "s", "a", "b", "c");
     }
   }
 

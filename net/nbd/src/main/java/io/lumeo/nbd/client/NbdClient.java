@@ -55,12 +55,16 @@ public final class NbdClient implements BlockDevice {
   private final Map<Long, PendingNbdRequest> pending = new ConcurrentHashMap<>();
   private final AtomicLong cookies = new AtomicLong();
   private final ReentrantLock sendLock = new ReentrantLock();
-  private final NativeBuffer header = new NativeBuffer(NbdRequestLayout.BYTES); // guarded by sendLock
+  private final NativeBuffer header =
+      new NativeBuffer(NbdRequestLayout.BYTES); // guarded by sendLock
   private final Thread receiver;
   private volatile @Nullable IOException connectionFailure;
 
   private NbdClient(
-      SocketChannel channel, SocketAddress address, String exportName, NegotiatedParameters negotiated) {
+      SocketChannel channel,
+      SocketAddress address,
+      String exportName,
+      NegotiatedParameters negotiated) {
     this.channel = channel;
     this.address = address;
     this.exportName = exportName;
@@ -242,7 +246,8 @@ public final class NbdClient implements BlockDevice {
   @Override
   public void close() throws IOException {
     var closed =
-        recordFailure(new StorageException.Failed("the connection to %s is closed".formatted(this)));
+        recordFailure(
+            new StorageException.Failed("the connection to %s is closed".formatted(this)));
     // Do not wait for the lock: a sender may be blocked on a server that does not read.
     if (channel.isOpen() && sendLock.tryLock()) {
       try {
@@ -268,7 +273,8 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  private void sendRange(NbdCommand command, int flags, long offset, long lengthBytes) throws IOException {
+  private void sendRange(NbdCommand command, int flags, long offset, long lengthBytes)
+      throws IOException {
     forEachChunk(
         lengthBytes,
         MAX_RANGE_BYTES,
@@ -279,7 +285,8 @@ public final class NbdClient implements BlockDevice {
     void apply(long done, long bytes) throws IOException;
   }
 
-  private static void forEachChunk(long lengthBytes, long pieceBytes, ChunkAction action) throws IOException {
+  private static void forEachChunk(long lengthBytes, long pieceBytes, ChunkAction action)
+      throws IOException {
     for (long done = 0; done < lengthBytes; done += pieceBytes) {
       action.apply(done, Math.min(pieceBytes, lengthBytes - done));
     }
@@ -309,12 +316,18 @@ public final class NbdClient implements BlockDevice {
   }
 
   private void transmit(
-      NbdCommand command, int flags, long cookie, long offset, long lengthBytes, MemorySegment payload)
+      NbdCommand command,
+      int flags,
+      long cookie,
+      long offset,
+      long lengthBytes,
+      MemorySegment payload)
       throws IOException {
     boolean interrupted = Thread.interrupted(); // it would close the channel for everyone
     sendLock.lock();
     try {
-      NbdRequestLayout.write(header.segment(), 0, flags, command.type(), cookie, offset, lengthBytes);
+      NbdRequestLayout.write(
+          header.segment(), 0, flags, command.type(), cookie, offset, lengthBytes);
       var request = header.bytes(0, NbdRequestLayout.BYTES);
       if (payload.byteSize() == 0) {
         writeFully(request);

@@ -28,7 +28,8 @@ final class NbdClientHandshake {
   }
 
   /// Selects an export, enabling every supported feature that the server offers.
-  static NegotiatedParameters negotiate(SocketChannel channel, String exportName) throws IOException {
+  static NegotiatedParameters negotiate(SocketChannel channel, String exportName)
+      throws IOException {
     var handshake = new NbdClientHandshake(channel);
     handshake.exchangeFlags();
     return handshake.negotiate(exportName);
@@ -69,7 +70,8 @@ final class NbdClientHandshake {
     int flags = Short.toUnsignedInt(greeting.getShort());
     if ((flags & NbdProtocol.FLAG_FIXED_NEWSTYLE) == 0) {
       throw new StorageException.Unsupported(
-          "the NBD server at %s is too old: it lacks fixed newstyle negotiation".formatted(channel.getRemoteAddress()));
+          "the NBD server at %s is too old: it lacks fixed newstyle negotiation"
+              .formatted(channel.getRemoteAddress()));
     }
     write(ByteBuffer.allocate(Integer.BYTES).putInt(flags & 3).flip());
   }
@@ -78,7 +80,9 @@ final class NbdClientHandshake {
     boolean structured = tryOption(NbdProtocol.OPT_STRUCTURED_REPLY, new byte[0]);
     // Only Lumeo's context distinguishes shared from exclusive data.
     boolean allocation =
-        structured && (select(exportName, NbdAllocationContext.SPACE) || select(exportName, NbdAllocationContext.BASE));
+        structured
+            && (select(exportName, NbdAllocationContext.SPACE)
+                || select(exportName, NbdAllocationContext.BASE));
     var collected = new ExportInfoCollector();
     var last = requestOption(NbdProtocol.OPT_GO, info(exportName), collected);
     if (last.isError()) {
@@ -160,7 +164,8 @@ final class NbdClientHandshake {
   }
 
   /// Sends an option, passes every reply to the callback and returns the last one.
-  private OptionReply requestOption(int option, byte[] data, Consumer<OptionReply> onReply) throws IOException {
+  private OptionReply requestOption(int option, byte[] data, Consumer<OptionReply> onReply)
+      throws IOException {
     send(option, data);
     while (true) {
       var reply = readReply(option);

@@ -4,10 +4,10 @@ import static io.lumeo.nbd.protocol.NbdProtocol.U16;
 import static io.lumeo.nbd.protocol.NbdProtocol.U32;
 import static io.lumeo.nbd.protocol.NbdProtocol.U64;
 
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import io.lumeo.nbd.protocol.SimpleReplyLayout;
 import io.lumeo.nbd.server.NativeBuffer;
 import java.io.EOFException;
@@ -47,7 +47,7 @@ final class NbdReplyReader {
   /// Reads one message.
   ///
   /// @throws IOException if the connection is lost or the server violates the protocol; the stream
-  ///     is then unusable
+  ///   is then unusable
   void readReply() throws IOException {
     fill(Integer.BYTES);
     int magic = buffer.segment().get(U32, position);
@@ -55,7 +55,8 @@ final class NbdReplyReader {
       case SimpleReplyLayout.MAGIC -> readSimpleReply();
       case ReplyChunkLayout.MAGIC -> readChunk();
       default ->
-          throw new IOException("the NBD server sent an invalid reply magic 0x%08x".formatted(magic));
+          throw new IOException(
+              "the NBD server sent an invalid reply magic 0x%08x".formatted(magic));
     }
   }
 
@@ -141,7 +142,8 @@ final class NbdReplyReader {
     position += (int) lengthBytes;
     var detail = new String(message, StandardCharsets.UTF_8);
     call.fail(
-        NbdError.toException(error, detail.isEmpty() ? call.toString() : call + " (" + detail + ")"));
+        NbdError.toException(
+            error, detail.isEmpty() ? call.toString() : call + " (" + detail + ")"));
   }
 
   private PendingNbdRequest call(long cookie) throws IOException {
@@ -196,7 +198,8 @@ final class NbdReplyReader {
   private static void require(boolean condition, int type, long lengthBytes) throws IOException {
     if (!condition) {
       throw new IOException(
-          "the NBD server sent an invalid chunk of type %d with %d bytes".formatted(type, lengthBytes));
+          "the NBD server sent an invalid chunk of type %d with %d bytes"
+              .formatted(type, lengthBytes));
     }
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.nbd.server;
 import static io.lumeo.nbd.protocol.NbdProtocol.U32;
 
 import io.lumeo.nbd.NbdMetadataContext;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -36,7 +36,8 @@ final class BlockStatusReply {
     var status = new BlockStatusReply(selected.id(), firstOnly ? 1 : MAX_DESCRIPTORS);
     selected.context().query(offset, lengthBytes, status::add);
     if (status.count == 0) {
-      throw new IOException("the export reported no status for range %d+%d".formatted(offset, lengthBytes));
+      throw new IOException(
+          "the export reported no status for range %d+%d".formatted(offset, lengthBytes));
     }
     return status;
   }

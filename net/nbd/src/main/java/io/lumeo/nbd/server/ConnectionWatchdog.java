@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 /// A timer thread that periodically checks every connection, closes those that have timed out, and
 /// hands off readers that are blocked on a device.
 ///
-/// It checks every millisecond while readers run operations that may block ([#signalActivity]), and rarely
-/// otherwise.
+/// It checks every millisecond while readers run operations that may block ([#signalActivity]), and
+/// rarely otherwise.
 public final class ConnectionWatchdog implements AutoCloseable {
   /// A connection that the watchdog checks.
   interface MonitoredConnection {

@@ -8,7 +8,8 @@ final class HoleSearchBackoff {
   private int backoff;
   private int remaining;
 
-  /// Returns whether to search now. The search counts as unsuccessful until [#onHoleFound] is called.
+  /// Returns whether to search now. The search counts as unsuccessful until [#onHoleFound] is
+  /// called.
   boolean isDue() {
     if (remaining > 0) {
       remaining--;

@@ -98,7 +98,9 @@ final class InFlightRequestLimiter {
 
   /// Returns whether a request with a payload buffer of `lengthBytes` would be admitted now.
   synchronized boolean canAcquirePayload(long lengthBytes) {
-    return fits(lengthBytes) && payloads.isAvailable(lengthBytes) && budget.isAvailable(lengthBytes);
+    return fits(lengthBytes)
+        && payloads.isAvailable(lengthBytes)
+        && budget.isAvailable(lengthBytes);
   }
 
   /// Waits until no request is in flight. Returns false on timeout.

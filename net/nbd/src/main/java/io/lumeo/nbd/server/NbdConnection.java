@@ -34,7 +34,11 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private volatile boolean dropRequests;
   private volatile boolean stalled;
 
-  NbdConnection(SocketChannel channel, NbdConnectionLimiter<NbdConnection> limiter, NbdServer server, NbdServerResources resources) {
+  NbdConnection(
+      SocketChannel channel,
+      NbdConnectionLimiter<NbdConnection> limiter,
+      NbdServer server,
+      NbdServerResources resources) {
     this.channel = channel;
     this.limiter = limiter;
     this.server = server;
@@ -117,7 +121,9 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     client = new NbdServer.ConnectedClient(session.export(), address());
     NbdRequestProcessor next;
     try {
-      next = new NbdRequestProcessor(channel, session, resources, counters, () -> end(session, counters));
+      next =
+          new NbdRequestProcessor(
+              channel, session, resources, counters, () -> end(session, counters));
     } catch (RuntimeException | Error e) {
       // Most likely out of buffer memory: drop this client and release its export.
       LOG.log(Level.ERROR, "Cannot serve a connection", e);

@@ -61,7 +61,9 @@ final class NbdListener {
         throw known;
       }
       throw new IOException(
-          "Cannot listen on %s: %s".formatted(SocketAddressFormatter.format(address), e.getMessage()), e);
+          "Cannot listen on %s: %s"
+              .formatted(SocketAddressFormatter.format(address), e.getMessage()),
+          e);
     }
   }
 

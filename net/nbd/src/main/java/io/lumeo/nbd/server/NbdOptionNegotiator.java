@@ -78,7 +78,9 @@ final class NbdOptionNegotiator implements Closeable {
   /// Returns the maximum data length of `option` for [#handleOption]. Longer options go to
   /// [#rejectTooLong].
   int maxDataBytes(int option) {
-    return option == NbdProtocol.OPT_EXPORT_NAME ? NbdProtocol.MAX_STRING_BYTES : limits.optionBytes();
+    return option == NbdProtocol.OPT_EXPORT_NAME
+        ? NbdProtocol.MAX_STRING_BYTES
+        : limits.optionBytes();
   }
 
   /// Rejects an option whose data exceeded [#maxDataBytes] and was skipped.
@@ -116,7 +118,8 @@ final class NbdOptionNegotiator implements Closeable {
     return replies.take();
   }
 
-  /// Returns the negotiated session after [NextPhase#TRANSMISSION]. The caller then owns the export.
+  /// Returns the negotiated session after [NextPhase#TRANSMISSION]. The caller then owns the
+  /// export.
   NbdSession takeSession() {
     var chosen = opened;
     if (chosen == null) {
@@ -196,7 +199,8 @@ final class NbdOptionNegotiator implements Closeable {
       replies.infoBlockSize(option, 1, preferredBytes(export), limits.payloadBytes());
       while (data.hasRemaining()) {
         switch (Short.toUnsignedInt(data.getShort())) {
-          case NbdProtocol.INFO_NAME -> replies.infoText(option, NbdProtocol.INFO_NAME, export.name());
+          case NbdProtocol.INFO_NAME ->
+              replies.infoText(option, NbdProtocol.INFO_NAME, export.name());
           case NbdProtocol.INFO_DESCRIPTION ->
               replies.infoText(option, NbdProtocol.INFO_DESCRIPTION, export.description());
           default -> {} // sent already, or unknown, which a server ignores
@@ -218,7 +222,8 @@ final class NbdOptionNegotiator implements Closeable {
       contextsSelectedFor = null; // a new set replaces the old one even when it is refused
     }
     if (!structuredReplies) {
-      return reject(option, NbdProtocol.REP_ERR_INVALID, "Metadata contexts require structured replies");
+      return reject(
+          option, NbdProtocol.REP_ERR_INVALID, "Metadata contexts require structured replies");
     }
     try {
       var name = string(data);
@@ -235,7 +240,8 @@ final class NbdOptionNegotiator implements Closeable {
     }
   }
 
-  private NextPhase setMetaContext(String name, NbdExport export, List<String> queries) throws IOException {
+  private NextPhase setMetaContext(String name, NbdExport export, List<String> queries)
+      throws IOException {
     int option = NbdProtocol.OPT_SET_META_CONTEXT;
     var selected = new ArrayList<NbdMetadataContext.Selection>();
     for (var query : new LinkedHashSet<>(queries)) {
@@ -250,7 +256,8 @@ final class NbdOptionNegotiator implements Closeable {
     return acknowledge(option);
   }
 
-  private static @Nullable NbdMetadataContext context(NbdExport export, String name) throws IOException {
+  private static @Nullable NbdMetadataContext context(NbdExport export, String name)
+      throws IOException {
     for (var allocation : NbdAllocationContext.values()) {
       if (allocation.contextName().equals(name)) {
         return allocation.of(export.device());
@@ -309,7 +316,8 @@ final class NbdOptionNegotiator implements Closeable {
   /// Rounds the device's preferred block size to a power of two within the protocol's bounds.
   private int preferredBytes(NbdExport export) {
     long preferred = Math.max(export.device().preferredBlockBytes(), MIN_PREFERRED_BYTES);
-    return (int) Math.min(Long.highestOneBit(preferred), Integer.highestOneBit(limits.payloadBytes()));
+    return (int)
+        Math.min(Long.highestOneBit(preferred), Integer.highestOneBit(limits.payloadBytes()));
   }
 
   private NextPhase acknowledge(int option) {

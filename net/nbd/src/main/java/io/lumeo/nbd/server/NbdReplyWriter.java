@@ -1,12 +1,12 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
-import io.lumeo.nbd.protocol.SimpleReplyLayout;
 import io.lumeo.nbd.protocol.NbdStringCodec;
+import io.lumeo.nbd.protocol.ReplyChunkLayout;
+import io.lumeo.nbd.protocol.SimpleReplyLayout;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -18,8 +18,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// interleave: the lock is held from the first byte of each to its last.
 ///
 /// **Flushing.** While the connection's reader processes requests ([#beginBatch]), replies are only
-/// buffered; it flushes them before it blocks on the socket ([#endBatch]). At other times the thread
-/// that adds a reply flushes, unless another thread is waiting to add one and will flush both.
+/// buffered; it flushes them before it blocks on the socket ([#endBatch]). At other times the
+/// thread that adds a reply flushes, unless another thread is waiting to add one and will flush
+/// both.
 ///
 /// After a socket failure all replies are dropped.
 final class NbdReplyWriter {
@@ -38,7 +39,8 @@ final class NbdReplyWriter {
   private int end; // guarded by lock, as are the buffer and `broken`
   private boolean broken;
 
-  NbdReplyWriter(SocketChannel channel, NativeBufferPool pool, int bufferBytes, boolean structured) {
+  NbdReplyWriter(
+      SocketChannel channel, NativeBufferPool pool, int bufferBytes, boolean structured) {
     this.channel = channel;
     this.pool = pool;
     this.structured = structured;
@@ -92,7 +94,7 @@ final class NbdReplyWriter {
   /// is available. Other replies wait.
   ///
   /// @throws IOException if the first piece fails, before anything is sent. A later failure closes
-  ///     the connection, because the header has announced the full length
+  ///   the connection, because the header has announced the full length
   void streamRead(BlockDevice device, long cookie, long offset, int lengthBytes)
       throws IOException {
     lock.lock();
@@ -214,7 +216,8 @@ final class NbdReplyWriter {
 
   void writeReadPrefix(MemorySegment at, long from, long cookie, long offset, long lengthBytes) {
     if (structured) {
-      ReplyChunkLayout.writeDataPrefix(at, from, NbdProtocol.CHUNK_FLAG_DONE, cookie, offset, lengthBytes);
+      ReplyChunkLayout.writeDataPrefix(
+          at, from, NbdProtocol.CHUNK_FLAG_DONE, cookie, offset, lengthBytes);
     } else {
       SimpleReplyLayout.write(at, from, 0, cookie);
     }

@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 /// - Disk reads, flushes and FUA writes run concurrently on the [ElasticThreadPool].
 /// - Writes, discards and similar requests usually take microseconds, less than waking a thread,
 ///   but sometimes a minute (when a pool waits for space, or the kernel throttles writers). The
-///   reader runs them inline, monitored by the [ConnectionWatchdog]. If one exceeds [#HANDOFF_DELAY_NANOS], reading
-///   is handed off to another thread, and the old one finishes that request. `slowSince`
-///   arbitrates: both threads try to swap it to 0, and the winner is the reader.
+///   reader runs them inline, monitored by the [ConnectionWatchdog]. If one exceeds
+///   [#HANDOFF_DELAY_NANOS], reading is handed off to another thread, and the old one finishes that
+///   request. `slowSince` arbitrates: both threads try to swap it to 0, and the winner is the
+///   reader.
 ///
 /// ```
 ///            begin slow work           done first: swap to 0
@@ -42,12 +43,12 @@ import org.jspecify.annotations.Nullable;
 ///                              +----> another thread is READING; this one replies and exits
 /// ```
 ///
-/// **Memory.** [InFlightRequestLimiter] accounts for each waiting request and buffer before the buffer is
-/// acquired. At the limit the reader stops reading, which applies backpressure to the client. No
-/// thread waits for memory while holding some; a handoff only tries to acquire it. No thread waits
-/// for other connections' memory either, because a full pool or a client that reads no replies may
-/// hold it indefinitely. The reader executes a request that gets no memory itself, through the
-/// connection's own buffers.
+/// **Memory.** [InFlightRequestLimiter] accounts for each waiting request and buffer before the
+/// buffer is acquired. At the limit the reader stops reading, which applies backpressure to the
+/// client. No thread waits for memory while holding some; a handoff only tries to acquire it. No
+/// thread waits for other connections' memory either, because a full pool or a client that reads no
+/// replies may hold it indefinitely. The reader executes a request that gets no memory itself,
+/// through the connection's own buffers.
 final class NbdRequestProcessor {
   /// How long a reader may block before another thread takes over.
   static final long HANDOFF_DELAY_NANOS = Duration.ofMillis(1).toNanos();
@@ -185,7 +186,9 @@ final class NbdRequestProcessor {
   /// The new thread performs the switch, so the reader keeps its role if no thread can be started.
   void handOffReader(long nowNanos) {
     long since = slowSince.get();
-    if (since == 0 || nowNanos - since < HANDOFF_DELAY_NANOS || !handoffPending.compareAndSet(false, true)) {
+    if (since == 0
+        || nowNanos - since < HANDOFF_DELAY_NANOS
+        || !handoffPending.compareAndSet(false, true)) {
       return;
     }
     if (!inFlight.tryAcquirePayload(handoffBytes())) {
@@ -290,11 +293,13 @@ final class NbdRequestProcessor {
     };
   }
 
-  private @Nullable RequestRejection validate(NbdCommand command, int flags, long offset, long lengthBytes) {
+  private @Nullable RequestRejection validate(
+      NbdCommand command, int flags, long offset, long lengthBytes) {
     return draining ? SHUTTING_DOWN : validator.validate(command, flags, offset, lengthBytes);
   }
 
-  private boolean reject(NbdCommand command, long cookie, long lengthBytes, RequestRejection rejection)
+  private boolean reject(
+      NbdCommand command, long cookie, long lengthBytes, RequestRejection rejection)
       throws IOException {
     if (!dropping) {
       counters.recordFailure(command);
@@ -398,7 +403,8 @@ final class NbdRequestProcessor {
       holeSearch.onHoleFound();
       int neededBytes = NativeBufferPool.sizeBytes(map.replyBytes());
       inFlight.reduce(heldBytes - neededBytes);
-      runOnWorker(NbdCommand.READ, cookie, lengthBytes, () -> inFlight.release(neededBytes), operation);
+      runOnWorker(
+          NbdCommand.READ, cookie, lengthBytes, () -> inFlight.release(neededBytes), operation);
       return true;
     }
     try {
@@ -545,7 +551,8 @@ final class NbdRequestProcessor {
     return true;
   }
 
-  private @Nullable ReplyPayload writeThrough(long offset, MemorySegment payload) throws IOException {
+  private @Nullable ReplyPayload writeThrough(long offset, MemorySegment payload)
+      throws IOException {
     device.writeThrough(offset, payload);
     return null;
   }
@@ -638,7 +645,11 @@ final class NbdRequestProcessor {
 
   /// Like [#runInline], and then releases the `heldBytes` acquired for the request.
   private boolean runInlineAndRelease(
-      long heldBytes, NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
+      long heldBytes,
+      NbdCommand command,
+      long cookie,
+      long lengthBytes,
+      DeviceOperation operation) {
     try {
       return runInline(command, cookie, lengthBytes, operation);
     } finally {
@@ -648,7 +659,8 @@ final class NbdRequestProcessor {
 
   /// Runs an operation on the reader, monitored by the watchdog. Returns whether this thread is
   /// still the reader.
-  private boolean runInline(NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
+  private boolean runInline(
+      NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
     if (!inFlight.canAcquirePayload(handoffBytes())) {
       replies.endBatch(); // no handoff is possible, so flush before blocking
       replies.beginBatch();
@@ -723,7 +735,11 @@ final class NbdRequestProcessor {
   ///
   /// @param cleanup releases the request's resources, whether or not it ran
   private void runOnWorker(
-      NbdCommand command, long cookie, long lengthBytes, Runnable cleanup, DeviceOperation operation) {
+      NbdCommand command,
+      long cookie,
+      long lengthBytes,
+      Runnable cleanup,
+      DeviceOperation operation) {
     try {
       resources
           .workers()
@@ -740,7 +756,8 @@ final class NbdRequestProcessor {
     }
   }
 
-  private void perform(NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
+  private void perform(
+      NbdCommand command, long cookie, long lengthBytes, DeviceOperation operation) {
     ReplyPayload payload;
     try {
       payload = operation.run();
@@ -751,7 +768,8 @@ final class NbdRequestProcessor {
     reply(command, cookie, lengthBytes, payload);
   }
 
-  private void reply(NbdCommand command, long cookie, long lengthBytes, @Nullable ReplyPayload payload) {
+  private void reply(
+      NbdCommand command, long cookie, long lengthBytes, @Nullable ReplyPayload payload) {
     counters.recordSuccess(command, lengthBytes);
     switch (payload) {
       case null -> replies.sendSuccess(command, cookie);

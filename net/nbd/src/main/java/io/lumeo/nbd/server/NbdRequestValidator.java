@@ -24,7 +24,8 @@ final class NbdRequestValidator {
   }
 
   /// Returns the rejection, or null if the request is valid.
-  @Nullable RequestRejection validate(NbdCommand command, int flags, long offset, long lengthBytes) {
+  @Nullable RequestRejection validate(
+      NbdCommand command, int flags, long offset, long lengthBytes) {
     if (!command.accepts(flags)) {
       return invalid("Invalid flags for this command");
     }
@@ -72,7 +73,8 @@ final class NbdRequestValidator {
     return validateRange(NbdCommand.BLOCK_STATUS, offset, lengthBytes);
   }
 
-  private @Nullable RequestRejection validateRange(NbdCommand command, long offset, long lengthBytes) {
+  private @Nullable RequestRejection validateRange(
+      NbdCommand command, long offset, long lengthBytes) {
     long sizeBytes = device.sizeBytes();
     if (offset >= 0 && offset <= sizeBytes - lengthBytes) {
       return null;

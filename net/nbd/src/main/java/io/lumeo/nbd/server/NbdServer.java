@@ -1,8 +1,8 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.nbd.NbdExport;
-import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdExportStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.NbdServerStatistics;
 import java.io.Closeable;
@@ -116,7 +116,8 @@ public final class NbdServer implements Closeable {
     ///
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
-      var server = new NbdServer(exports, NbdServerResources.create(limits, allocator, readers, clock));
+      var server =
+          new NbdServer(exports, NbdServerResources.create(limits, allocator, readers, clock));
       try {
         for (var address : addresses) {
           server.listeners.add(NbdListener.open(address));
@@ -173,8 +174,8 @@ public final class NbdServer implements Closeable {
   public record ConnectedClient(NbdExport export, String address) {}
 
   /// Stops gracefully: accepts no new connections, completes in-flight requests, fails new ones
-  /// with ESHUTDOWN and then closes the connections. Connections still busy after [NbdLimits#shutdown]
-  /// are closed forcibly. Returns when all are closed.
+  /// with ESHUTDOWN and then closes the connections. Connections still busy after
+  /// [NbdLimits#shutdown] are closed forcibly. Returns when all are closed.
   @Override
   public void close() {
     stop(false);
@@ -216,7 +217,8 @@ public final class NbdServer implements Closeable {
     listener.start((channel, from) -> accept(limiter, channel, from));
   }
 
-  private void accept(NbdConnectionLimiter<NbdConnection> limiter, SocketChannel channel, SocketAddress from) {
+  private void accept(
+      NbdConnectionLimiter<NbdConnection> limiter, SocketChannel channel, SocketAddress from) {
     accepted.increment();
     var connection = new NbdConnection(channel, limiter, this, resources);
     synchronized (connections) {

@@ -24,7 +24,8 @@ final class NbdServerHandshake {
 
   /// Runs the handshake. Returns null if the client ended the connection cleanly.
   ///
-  /// @param onExportSelected called when the client has selected an export, before the reply is sent
+  /// @param onExportSelected called when the client has selected an export, before the reply is
+  ///   sent
   /// @throws IOException if the client violates the protocol or disconnects
   static @Nullable NbdSession run(
       SocketChannel channel,

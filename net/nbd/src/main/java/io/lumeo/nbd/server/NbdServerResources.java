@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 ///
 /// @param budget for the buffers of in-flight requests
 /// @param payloads the part of the budget for write payloads, which may wait indefinitely; the rest
-///     suffices for the largest reply
+///   suffices for the largest reply
 /// @param streams for the large socket buffers
 /// @param readers the threads that read connections
 /// @param workers the threads that perform blocking device I/O
@@ -45,7 +45,10 @@ public record NbdServerResources(
 
   /// @param allocator allocates a buffer of the given size, or throws
   static NbdServerResources create(
-      NbdLimits limits, IntFunction<NativeBuffer> allocator, ElasticThreadPool readers, LongSupplier clock) {
+      NbdLimits limits,
+      IntFunction<NativeBuffer> allocator,
+      ElasticThreadPool readers,
+      LongSupplier clock) {
     long budget = Math.max(limits.bytes(), largestBuffer(limits));
     return new NbdServerResources(
         limits,

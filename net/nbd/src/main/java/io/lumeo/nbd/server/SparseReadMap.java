@@ -2,8 +2,8 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.protocol.ReplyChunkLayout;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -51,7 +51,8 @@ final class SparseReadMap {
   }
 
   /// Reads the data and builds the complete structured reply, including hole chunks.
-  NbdRequestProcessor.DataPayload read(BlockDevice device, long cookie, NativeBufferPool pool) throws IOException {
+  NbdRequestProcessor.DataPayload read(BlockDevice device, long cookie, NativeBufferPool pool)
+      throws IOException {
     var buffer = pool.acquire(replyBytes());
     try {
       return new NbdRequestProcessor.DataPayload(buffer, read(device, cookie, buffer));

@@ -69,7 +69,8 @@ public final class TemporaryNbdServer implements Closeable {
   }
 
   /// One device that all connections share, regardless of the requested name.
-  private record SingleExport(String name, BlockDevice device) implements NbdExportProvider, NbdExport {
+  private record SingleExport(String name, BlockDevice device)
+      implements NbdExportProvider, NbdExport {
     @Override
     public List<NbdExportInfo> list() {
       return List.of(new NbdExportInfo(name, ""));

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 class NbdConnectionLimiterTest {
   private final List<Integer> evicted = new ArrayList<>();
-  private final NbdConnectionLimiter<Integer> limiter = new NbdConnectionLimiter<>(NbdLimits.DEFAULT.withConnections(3, 2), evicted::add);
+  private final NbdConnectionLimiter<Integer> limiter =
+      new NbdConnectionLimiter<>(NbdLimits.DEFAULT.withConnections(3, 2), evicted::add);
 
   @Test
   void oldestHandshakingConnectionIsEvictedFirst() {

@@ -23,7 +23,9 @@ class NbdModelTest {
   @SeededTest
   void remoteDeviceMatchesAnArrayModel(Random random) throws IOException {
     byte[] model = new byte[SIZE];
-    try (var server = NbdServerFixture.of(new RandomlyBlockingDevice(new MemoryDevice(SIZE), random.nextLong()));
+    try (var server =
+            NbdServerFixture.of(
+                new RandomlyBlockingDevice(new MemoryDevice(SIZE), random.nextLong()));
         var client = NbdClient.connect(server.address(), "disk");
         var second = NbdClient.connect(server.address(), "disk")) {
       for (int i = 0; i < OPERATIONS; i++) {

@@ -72,13 +72,16 @@ class NbdOptionNegotiatorTest {
     ask(NbdProtocol.OPT_EXTENDED_HEADERS);
     ask(4); // PEEK_EXPORT, withdrawn
     assertThat(types())
-        .containsExactly(NbdProtocol.REP_ERR_UNSUP, NbdProtocol.REP_ERR_UNSUP, NbdProtocol.REP_ERR_UNSUP);
+        .containsExactly(
+            NbdProtocol.REP_ERR_UNSUP, NbdProtocol.REP_ERR_UNSUP, NbdProtocol.REP_ERR_UNSUP);
   }
 
   @Test
   void goSelectsAnExportAndReturnsOnlyRequestedInfo() {
-    assertThat(ask(NbdProtocol.OPT_GO, RawNbdClient.info("disk"))).isEqualTo(NextPhase.TRANSMISSION);
-    assertThat(types()).containsExactly(NbdProtocol.REP_INFO, NbdProtocol.REP_INFO, NbdProtocol.REP_ACK);
+    assertThat(ask(NbdProtocol.OPT_GO, RawNbdClient.info("disk")))
+        .isEqualTo(NextPhase.TRANSMISSION);
+    assertThat(types())
+        .containsExactly(NbdProtocol.REP_INFO, NbdProtocol.REP_INFO, NbdProtocol.REP_ACK);
     var session = negotiated();
     assertThat(session.exportName()).isEqualTo("disk");
     assertThat(session.structuredReplies()).isFalse();
@@ -107,7 +110,9 @@ class NbdOptionNegotiatorTest {
     assertThat(replies())
         .containsExactly(
             new Reply(
-                7, NbdProtocol.REP_ERR_UNKNOWN, "There is no export \"nothing\"; ask for the list"));
+                7,
+                NbdProtocol.REP_ERR_UNKNOWN,
+                "There is no export \"nothing\"; ask for the list"));
   }
 
   @Test

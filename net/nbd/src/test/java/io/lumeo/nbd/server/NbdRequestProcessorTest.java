@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
-import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.ForwardingDevice;
+import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.RawNbdClient.SimpleReply;
@@ -312,7 +312,8 @@ class NbdRequestProcessorTest {
     try (var client = RawNbdClient.negotiating(server.address())) {
       client.option(NbdProtocol.OPT_STRUCTURED_REPLY);
       client.option(
-          NbdProtocol.OPT_SET_META_CONTEXT, RawNbdClient.contexts("told", "base:allocation", "test:odd"));
+          NbdProtocol.OPT_SET_META_CONTEXT,
+          RawNbdClient.contexts("told", "base:allocation", "test:odd"));
       client.go("told");
       client.request(NbdCommand.BLOCK_STATUS, 0, 7, 1, 3);
       var chunks = client.chunks();
@@ -427,7 +428,8 @@ class NbdRequestProcessorTest {
   void aRequestThatComesByteByByteIsAnswered() throws IOException {
     try (var client = server.simple()) {
       for (byte b :
-          RawNbdClient.requestBytes(1, 0, 3, 10, 4, (byte) 1, (byte) 2, (byte) 3, (byte) 4).array()) {
+          RawNbdClient.requestBytes(1, 0, 3, 10, 4, (byte) 1, (byte) 2, (byte) 3, (byte) 4)
+              .array()) {
         client.send(ByteBuffer.allocate(1).put(b));
       }
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 3));
@@ -462,8 +464,10 @@ class NbdRequestProcessorTest {
       client.simpleReply();
       var disk = requireNonNull(server.server.statistics().exports().get("disk"));
       assertThat(disk.connections()).isEqualTo(1);
-      assertThat(disk.commands().get(NbdCommand.WRITE)).isEqualTo(new NbdCommandStatistics(2, 1, 1000));
-      assertThat(disk.commands().get(NbdCommand.READ)).isEqualTo(new NbdCommandStatistics(1, 0, 512));
+      assertThat(disk.commands().get(NbdCommand.WRITE))
+          .isEqualTo(new NbdCommandStatistics(2, 1, 1000));
+      assertThat(disk.commands().get(NbdCommand.READ))
+          .isEqualTo(new NbdCommandStatistics(1, 0, 512));
       assertThat(disk.commands()).doesNotContainKey(NbdCommand.DISCONNECT);
       server.server.removeStatistics("disk");
       assertThat(server.server.statistics().exports()).isEmpty();

@@ -3,8 +3,8 @@ package io.lumeo.nbd.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.nbd.NbdLimits;
-import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.NbdServerStatistics;
+import io.lumeo.nbd.RawNbdClient;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
@@ -31,7 +31,10 @@ public final class NbdServerFixture implements AutoCloseable {
   private final AtomicLong rounds = new AtomicLong();
 
   private NbdServerFixture(
-      BlockDevice device, NbdLimits limits, IntFunction<NativeBuffer> memory, ElasticThreadPool readers)
+      BlockDevice device,
+      NbdLimits limits,
+      IntFunction<NativeBuffer> memory,
+      ElasticThreadPool readers)
       throws IOException {
     this.device = device;
     this.exports = TestExports.of("disk", device);
@@ -54,10 +57,12 @@ public final class NbdServerFixture implements AutoCloseable {
   }
 
   public static NbdServerFixture of(BlockDevice device, NbdLimits limits) throws IOException {
-    return new NbdServerFixture(device, limits, NativeBuffer::new, NbdServerResources.unlimitedReaders());
+    return new NbdServerFixture(
+        device, limits, NativeBuffer::new, NbdServerResources.unlimitedReaders());
   }
 
-  static NbdServerFixture of(BlockDevice device, IntFunction<NativeBuffer> memory, ElasticThreadPool readers)
+  static NbdServerFixture of(
+      BlockDevice device, IntFunction<NativeBuffer> memory, ElasticThreadPool readers)
       throws IOException {
     return new NbdServerFixture(device, NbdLimits.DEFAULT, memory, readers);
   }

@@ -148,7 +148,8 @@ class NbdServerHandshakeTest {
       client.option(NbdProtocol.OPT_INFO, RawNbdClient.info("disk"));
       client.option(NbdProtocol.OPT_STRUCTURED_REPLY);
       client.option(
-          NbdProtocol.OPT_SET_META_CONTEXT, RawNbdClient.contexts("disk", NbdProtocol.BASE_ALLOCATION));
+          NbdProtocol.OPT_SET_META_CONTEXT,
+          RawNbdClient.contexts("disk", NbdProtocol.BASE_ALLOCATION));
       client.go("disk");
       assertThat(server.exports.openedCount()).isEqualTo(1);
     }
@@ -157,7 +158,8 @@ class NbdServerHandshakeTest {
   @Test
   void abortIsAcknowledgedAndEndsTheConnection() throws IOException {
     try (var client = RawNbdClient.negotiating(server.address())) {
-      assertThat(client.option(NbdProtocol.OPT_ABORT).getLast().type()).isEqualTo(NbdProtocol.REP_ACK);
+      assertThat(client.option(NbdProtocol.OPT_ABORT).getLast().type())
+          .isEqualTo(NbdProtocol.REP_ACK);
       client.assertDisconnected();
     }
   }
@@ -186,7 +188,8 @@ class NbdServerHandshakeTest {
     try (var timed = NbdServerFixture.of(new MemoryDevice(4096), A_DAY);
         var client = RawNbdClient.negotiating(timed.address())) {
       timed.advanceClock(Duration.ofHours(23));
-      assertThat(client.option(NbdProtocol.OPT_LIST).getLast().type()).isEqualTo(NbdProtocol.REP_ACK);
+      assertThat(client.option(NbdProtocol.OPT_LIST).getLast().type())
+          .isEqualTo(NbdProtocol.REP_ACK);
       timed.advanceClock(Duration.ofHours(1));
       client.assertDisconnected();
     }
@@ -197,7 +200,8 @@ class NbdServerHandshakeTest {
     try (var timed = NbdServerFixture.of(new MemoryDevice(4096), A_DAY);
         var client = timed.simple();
         var slow = RawNbdClient.negotiating(timed.address())) {
-      client.request(NbdCommand.FLUSH, 0, 1, 0, 0); // once answered, the server is past the handshake
+      client.request(
+          NbdCommand.FLUSH, 0, 1, 0, 0); // once answered, the server is past the handshake
       assertThat(client.simpleReply().error()).isZero();
       timed.advanceClock(Duration.ofDays(1));
       slow.assertDisconnected();

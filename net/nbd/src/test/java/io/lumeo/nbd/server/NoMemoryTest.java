@@ -170,7 +170,9 @@ class NoMemoryTest {
   @Test
   void connectionsThatFoundNoMemoryTakeNoneFromLaterOnes() throws IOException {
     memory.isOut = true;
-    for (long i = 0; i < NbdServerResources.LARGE_STREAMS_BYTES / NbdServerResources.LARGE_STREAM_BYTES; i++) {
+    for (long i = 0;
+        i < NbdServerResources.LARGE_STREAMS_BYTES / NbdServerResources.LARGE_STREAM_BYTES;
+        i++) {
       try (var client = RawNbdClient.negotiating(fixture.address())) {
         client.go("disk");
         client.assertDisconnected();
@@ -180,7 +182,8 @@ class NoMemoryTest {
     try (var client = fixture.simple()) {
       client.write(0, 1, MIB, new byte[4096]);
       assertThat(client.simpleReply().error()).isZero();
-      assertThat(memory.grants).contains(NativeBufferPool.sizeBytes(NbdServerResources.LARGE_STREAM_BYTES));
+      assertThat(memory.grants)
+          .contains(NativeBufferPool.sizeBytes(NbdServerResources.LARGE_STREAM_BYTES));
       // The server hangs up first and closes the export afterwards.
       fixture.await(_ -> fixture.exports.openCount() == 1);
     }

@@ -54,7 +54,9 @@ class ServerHeuristicsTest {
     var pool = new NativeBufferPool(0, NativeBuffer::new);
     for (int length = 1; length < 1 << 20; length += 4001) {
       int size = pool.acquire(length).sizeBytes();
-      assertThat(size).isEqualTo(NativeBufferPool.sizeBytes(length)).isBetween(length, 2 * length + 8192);
+      assertThat(size)
+          .isEqualTo(NativeBufferPool.sizeBytes(length))
+          .isBetween(length, 2 * length + 8192);
       assertThat(NativeBufferPool.sizeBytes(size)).isEqualTo(size);
     }
   }

@@ -46,8 +46,9 @@ final class IdTokenValidator {
   private final JWKSource<SecurityContext> keys;
 
   /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
-  ///     directly from the provider, so clients cannot trigger that
-  IdTokenValidator(OidcClientConfig client, URI keys, OidcHttpClient http, InstantSource clock) throws ProviderUnavailableException {
+  ///   directly from the provider, so clients cannot trigger that
+  IdTokenValidator(OidcClientConfig client, URI keys, OidcHttpClient http, InstantSource clock)
+      throws ProviderUnavailableException {
     this.client = client;
     this.clock = clock;
     try {
@@ -73,7 +74,8 @@ final class IdTokenValidator {
       requireAuthorizedParty(claims);
       return claims;
     } catch (KeySourceException e) {
-      throw new ProviderUnavailableException("cannot fetch the signing keys of %s".formatted(client.issuer()), e);
+      throw new ProviderUnavailableException(
+          "cannot fetch the signing keys of %s".formatted(client.issuer()), e);
     } catch (ParseException | BadJOSEException | JOSEException e) {
       throw new LoginRejectedException(
           "invalid ID token from %s: %s".formatted(client.issuer(), e.getMessage()), e);

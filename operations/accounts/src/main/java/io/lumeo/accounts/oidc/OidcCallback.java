@@ -11,6 +11,6 @@ public record OidcCallback(String state, @Nullable String code, @Nullable String
   /// Never the code: records end up in logs.
   @Override
   public String toString() {
-    return "ProviderReply[%s]".formatted(error == null ? "with a code" : "without a code");
+    return "OidcCallback[%s]".formatted(error == null ? "with a code" : "without a code");
   }
 }

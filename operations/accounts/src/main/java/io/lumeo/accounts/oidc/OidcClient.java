@@ -120,15 +120,18 @@ public final class OidcClient {
   /// Finishes a login.
   ///
   /// @param redirectUri the same address as before
-  /// @throws LoginRejectedException if the reply does not match this attempt, or the provider rejects the user
+  /// @throws LoginRejectedException if the reply does not match this attempt, or the provider
+  ///   rejects the user
   public OidcIdentity completeLogin(OidcLoginAttempt attempt, OidcCallback reply, URI redirectUri)
       throws OidcException {
     if (!attempt.matchesState(reply.state())) {
-      throw new LoginRejectedException("this login has expired or was started in another browser; try again");
+      throw new LoginRejectedException(
+          "this login has expired or was started in another browser; try again");
     }
     var code = reply.code();
     if (code == null) {
-      throw new LoginRejectedException("%s rejected the login: %s".formatted(issuer(), errorCode(reply.error())));
+      throw new LoginRejectedException(
+          "%s rejected the login: %s".formatted(issuer(), errorCode(reply.error())));
     }
     var found = discover();
     var response = redeem(code, attempt, redirectUri, found.endpoints());
@@ -143,9 +146,7 @@ public final class OidcClient {
   }
 
   private static String errorCode(@Nullable Object error) {
-    return error instanceof String text && ERROR.matcher(text).matches()
-        ? text
-        : "no reason given";
+    return error instanceof String text && ERROR.matcher(text).matches() ? text : "no reason given";
   }
 
   // Discovery
@@ -157,7 +158,8 @@ public final class OidcClient {
     if (!clock.instant().isBefore(expiresAt)) {
       try {
         var endpoints = OidcEndpoints.discover(client.issuer(), http);
-        discovery = new Discovery(endpoints, new IdTokenValidator(client, endpoints.keys(), http, clock));
+        discovery =
+            new Discovery(endpoints, new IdTokenValidator(client, endpoints.keys(), http, clock));
         failure = null;
       } catch (ProviderUnavailableException e) {
         failure = e;
@@ -172,7 +174,8 @@ public final class OidcClient {
 
   // Token and UserInfo
 
-  private Map<String, Object> redeem(String code, OidcLoginAttempt attempt, URI redirectUri, OidcEndpoints endpoints)
+  private Map<String, Object> redeem(
+      String code, OidcLoginAttempt attempt, URI redirectUri, OidcEndpoints endpoints)
       throws OidcException {
     var body = new LinkedHashMap<String, String>();
     body.put("grant_type", "authorization_code");
@@ -192,7 +195,8 @@ public final class OidcClient {
     var response = http.send("POST", endpoints.token(), headers, form(body));
     if (response.status() == 400 && "invalid_grant".equals(response.json().get("error"))) {
       throw new LoginRejectedException(
-          "%s rejected the authorization code as invalid or expired; try again".formatted(issuer()));
+          "%s rejected the authorization code as invalid or expired; try again"
+              .formatted(issuer()));
     }
     if (response.status() == 400 || response.status() == 401) {
       throw new ProviderUnavailableException(
@@ -206,7 +210,8 @@ public final class OidcClient {
     try {
       return client.secret() == null ? null : client.secret().read();
     } catch (IOException e) {
-      throw new ProviderUnavailableException("cannot read the client secret for %s".formatted(issuer()), e);
+      throw new ProviderUnavailableException(
+          "cannot read the client secret for %s".formatted(issuer()), e);
     }
   }
 
@@ -235,7 +240,8 @@ public final class OidcClient {
     var headers = Map.of("Authorization", "Bearer " + access);
     var userInfo = http.send("GET", endpoints.userInfo(), headers, "").requireOk().json();
     if (!String.valueOf(claims.get("sub")).equals(userInfo.get("sub"))) {
-      throw new LoginRejectedException("%s returned different subjects in the ID token and the user info".formatted(issuer()));
+      throw new LoginRejectedException(
+          "%s returned different subjects in the ID token and the user info".formatted(issuer()));
     }
     return userInfo;
   }

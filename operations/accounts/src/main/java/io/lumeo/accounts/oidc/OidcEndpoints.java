@@ -23,12 +23,14 @@ record OidcEndpoints(
     boolean supportsBasicAuth) {
   private static final String DOCUMENT = "/.well-known/openid-configuration";
 
-  static OidcEndpoints discover(URI issuer, OidcHttpClient http) throws ProviderUnavailableException {
+  static OidcEndpoints discover(URI issuer, OidcHttpClient http)
+      throws ProviderUnavailableException {
     var address = URI.create(issuer.toString().replaceFirst("/$", "") + DOCUMENT);
     return read(http.get(address).requireOk().json(), issuer);
   }
 
-  private static OidcEndpoints read(Map<String, Object> document, URI issuer) throws ProviderUnavailableException {
+  private static OidcEndpoints read(Map<String, Object> document, URI issuer)
+      throws ProviderUnavailableException {
     if (!issuer.toString().equals(document.get("issuer"))) {
       throw new ProviderUnavailableException(
           "%s reports the issuer '%s'; the configured issuer must match exactly"
@@ -44,8 +46,8 @@ record OidcEndpoints(
             || methods.contains("client_secret_basic"));
   }
 
-  private static @Nullable URI optionalAddress(Map<String, Object> document, String name, URI issuer)
-      throws ProviderUnavailableException {
+  private static @Nullable URI optionalAddress(
+      Map<String, Object> document, String name, URI issuer) throws ProviderUnavailableException {
     return document.containsKey(name) ? address(document, name, issuer) : null;
   }
 
@@ -61,7 +63,8 @@ record OidcEndpoints(
           return address;
         }
       } catch (IllegalArgumentException e) {
-        throw new ProviderUnavailableException("%s reports an invalid URL for '%s'".formatted(issuer, name), e);
+        throw new ProviderUnavailableException(
+            "%s reports an invalid URL for '%s'".formatted(issuer, name), e);
       }
     }
     throw new ProviderUnavailableException("%s reports no usable '%s'".formatted(issuer, name));

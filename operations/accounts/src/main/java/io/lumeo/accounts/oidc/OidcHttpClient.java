@@ -65,7 +65,10 @@ final class OidcHttpClient {
       throws ProviderUnavailableException {
     var client =
         new HttpClient(
-            timeout, MAX_RESPONSE_BYTES, caCertificate == null ? null : sslContext(caCertificate), null);
+            timeout,
+            MAX_RESPONSE_BYTES,
+            caCertificate == null ? null : sslContext(caCertificate),
+            null);
     var all = new HashMap<>(headers);
     all.put("Accept", "application/json");
     try {
@@ -81,7 +84,8 @@ final class OidcHttpClient {
       throw new ProviderUnavailableException(
           "cannot connect to %s: unknown host or connection refused".formatted(address), e);
     } catch (IOException e) {
-      throw new ProviderUnavailableException("request to %s failed: %s".formatted(address, e.getMessage()), e);
+      throw new ProviderUnavailableException(
+          "request to %s failed: %s".formatted(address, e.getMessage()), e);
     }
   }
 
@@ -98,7 +102,8 @@ final class OidcHttpClient {
       context.init(null, trust.getTrustManagers(), null);
       return context;
     } catch (IOException | GeneralSecurityException e) {
-      throw new ProviderUnavailableException("cannot read the CA certificate of the OpenID provider", e);
+      throw new ProviderUnavailableException(
+          "cannot read the CA certificate of the OpenID provider", e);
     }
   }
 }

@@ -36,7 +36,9 @@ public record OidcLoginAttempt(String secret) {
 
   /// Restores an attempt from a browser's secret; empty if it is malformed.
   public static Optional<OidcLoginAttempt> of(String secret) {
-    return SECRET.matcher(secret).matches() ? Optional.of(new OidcLoginAttempt(secret)) : Optional.empty();
+    return SECRET.matcher(secret).matches()
+        ? Optional.of(new OidcLoginAttempt(secret))
+        : Optional.empty();
   }
 
   /// The `state` parameter, echoed through the browser. A reply without it may be forged by another

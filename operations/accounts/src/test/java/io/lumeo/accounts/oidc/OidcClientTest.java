@@ -61,7 +61,8 @@ class OidcClientTest {
     return provider(() -> FakeOidcProvider.SECRET, groups, timeout);
   }
 
-  private OidcClient provider(OidcClientConfig.@Nullable SecretSupplier secret, String groups, Duration timeout) {
+  private OidcClient provider(
+      OidcClientConfig.@Nullable SecretSupplier secret, String groups, Duration timeout) {
     var client =
         new OidcClientConfig(
             other.issuer(),
@@ -180,8 +181,8 @@ class OidcClientTest {
 
     var stolen = visit(OidcLoginAttempt.begin(random)).code();
     var thief = OidcLoginAttempt.begin(random);
-    assertThatThrownBy(
-            () -> provider.completeLogin(thief, new OidcCallback(thief.state(), stolen, null), BACK))
+    assertThatThrownBy(() ->
+            provider.completeLogin(thief, new OidcCallback(thief.state(), stolen, null), BACK))
         .as("without the verifier")
         .isInstanceOf(LoginRejectedException.class);
   }
@@ -261,7 +262,9 @@ class OidcClientTest {
   // Faulty providers
 
   private void assertUnavailable(String why) {
-    assertThatThrownBy(this::logIn).isInstanceOf(ProviderUnavailableException.class).hasMessageContaining(why);
+    assertThatThrownBy(this::logIn)
+        .isInstanceOf(ProviderUnavailableException.class)
+        .hasMessageContaining(why);
   }
 
   /// A request that is given up may never arrive, so the provider's count says nothing here.
@@ -334,7 +337,8 @@ class OidcClientTest {
       assertUnavailable("token_endpoint");
       late = late.plusSeconds(5);
     }
-    other.returnGarbage(FakeOidcProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
+    other.returnGarbage(
+        FakeOidcProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
     assertUnavailable("reports the issuer 'https://evil.example'");
     late = late.plusSeconds(5);
     other.returnGarbage(FakeOidcProvider.DISCOVERY, "{}");

@@ -2,8 +2,8 @@ package io.lumeo.agent.change;
 
 import io.lumeo.audit.AuditResult;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +117,9 @@ public sealed interface ActionResult {
           StorageSystemException.Unsupported _,
           StorageSystemException.NotFound _ ->
           new Refused(reason);
-      case StorageSystemException.StalePlan _, StorageSystemException.Busy _, StorageSystemException.Denied _ ->
+      case StorageSystemException.StalePlan _,
+          StorageSystemException.Busy _,
+          StorageSystemException.Denied _ ->
           new Failed(reason, false);
       case StorageSystemException.CommandFailed _,
           StorageSystemException.TimedOut _,

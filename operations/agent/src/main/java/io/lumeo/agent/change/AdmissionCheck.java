@@ -1,7 +1,7 @@
 package io.lumeo.agent.change;
 
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 
 /// Admission check of a change by the owner's rules, as opposed to the system's own.

@@ -19,7 +19,8 @@ public record AuditIntent(
     targets = List.copyOf(targets);
   }
 
-  public AuditIntent(String actor, String source, String verb, String system, List<String> targets) {
+  public AuditIntent(
+      String actor, String source, String verb, String system, List<String> targets) {
     this(actor, source, verb, system, targets, "");
   }
 
@@ -40,6 +41,8 @@ public record AuditIntent(
 
   /// Returns a copy triggered by a user instead of the schedule.
   AuditIntent requestedBy(String user) {
-    return TIMERS.contains(source) ? new AuditIntent(actor, user, verb, system, targets, name) : this;
+    return TIMERS.contains(source)
+        ? new AuditIntent(actor, user, verb, system, targets, name)
+        : this;
   }
 }

@@ -17,7 +17,8 @@ final class AuditVerbMapper {
   /// How a change is recorded.
   ///
   /// @param seen tells snapshots from volumes; without it, what may be either is a volume
-  static AuditIntent intent(ChangeAuthor author, String system, Change change, Optional<Inventory> seen) {
+  static AuditIntent intent(
+      ChangeAuthor author, String system, Change change, Optional<Inventory> seen) {
     var verb = of(change, seen);
     return new AuditIntent(author.actor(), author.source(), verb.name(), system, verb.targets());
   }

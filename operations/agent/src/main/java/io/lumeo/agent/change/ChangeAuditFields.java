@@ -63,7 +63,9 @@ record ChangeAuditFields(Change change, Optional<Inventory> seen) {
     fields.forEach((name, value) -> {
       if (value != null) {
         var text = value instanceof String plain ? plain : Json.writeString(value);
-        texts.put(name, text.length() <= MAX_VALUE_LENGTH ? text : text.substring(0, MAX_VALUE_LENGTH) + "…");
+        texts.put(
+            name,
+            text.length() <= MAX_VALUE_LENGTH ? text : text.substring(0, MAX_VALUE_LENGTH) + "…");
       }
     });
     return texts;

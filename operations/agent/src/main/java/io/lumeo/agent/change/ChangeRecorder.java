@@ -11,8 +11,8 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.common.Sha256;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.plan.SizeDiff;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.SizeDiff;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -84,7 +84,8 @@ public final class ChangeRecorder {
   /// @param plan the plan's id
   /// @param hash what its lines have in common
   /// @param pool whose sequence was `sequence` before
-  public record OpenChange(AuditIntent intent, String plan, String hash, String pool, long sequence) {
+  public record OpenChange(
+      AuditIntent intent, String plan, String hash, String pool, long sequence) {
     /// Whether it is a read-only inspection.
     boolean isRead() {
       return pool.isEmpty();
@@ -217,7 +218,10 @@ public final class ChangeRecorder {
   /// @param fields what else to keep of a person's change
   /// @throws IOException if that is not durable; then it stays open
   void end(
-      OpenChange open, String reason, ChangeService.Execution execution, @Nullable ChangeAuditFields fields)
+      OpenChange open,
+      String reason,
+      ChangeService.Execution execution,
+      @Nullable ChangeAuditFields fields)
       throws IOException {
     var line = outcomeLine(open, execution.result().auditResult(), reason);
     if (!(execution.result() instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
@@ -231,7 +235,8 @@ public final class ChangeRecorder {
     after.put("result", outcome.result().name());
     reclaimedBytes.ifPresent(bytes -> after.put(TrimMeasurement.RECLAIMED, String.valueOf(bytes)));
     var done =
-        line.withCommands(execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
+        line.withCommands(
+                execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
             .withChanges(before, after);
     end(open, fields == null ? done : fields.addedTo(done, outcome));
   }
@@ -278,12 +283,14 @@ public final class ChangeRecorder {
   /// Records an event that changed nothing: a refusal, a failure to plan, a dry run.
   ///
   /// @throws IOException if that is not durable
-  public void recordEvent(AuditIntent intent, AuditResult result, String reason) throws IOException {
+  public void recordEvent(AuditIntent intent, AuditResult result, String reason)
+      throws IOException {
     audit.append(line(intent, result, reason));
   }
 
   /// Records a failed attempt with the commands that were run.
-  void recordEvent(AuditIntent intent, String reason, ChangeService.Execution failed) throws IOException {
+  void recordEvent(AuditIntent intent, String reason, ChangeService.Execution failed)
+      throws IOException {
     var line = line(intent, AuditResult.FAILED, reason);
     audit.append(line.withCommands(failed.commands(), failed.took(), Optional.empty()));
   }

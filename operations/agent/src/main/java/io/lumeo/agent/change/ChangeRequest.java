@@ -2,8 +2,8 @@ package io.lumeo.agent.change;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
@@ -20,7 +20,8 @@ public final class ChangeRequest {
   @Nullable String verb;
   private @Nullable Confirmation confirmation;
 
-  /// Builds the change from the system's [outline][StorageSystem#basicInventory], e.g. by resolving names.
+  /// Builds the change from the system's [outline][StorageSystem#basicInventory], e.g. by resolving
+  /// names.
   @FunctionalInterface
   public interface ChangeFactory {
     /// Builds the change.
@@ -52,7 +53,10 @@ public final class ChangeRequest {
   }
 
   private ChangeRequest(
-      StorageSystem system, ChangeAuthor author, @Nullable Change change, @Nullable ChangeFactory factory) {
+      StorageSystem system,
+      ChangeAuthor author,
+      @Nullable Change change,
+      @Nullable ChangeFactory factory) {
     this.system = system;
     this.author = author;
     this.change = change;
@@ -65,7 +69,8 @@ public final class ChangeRequest {
     return this;
   }
 
-  /// Fails with [StorageSystemException.StalePlan] unless the pool is at the sequence that a dry run showed.
+  /// Fails with [StorageSystemException.StalePlan] unless the pool is at the sequence that a dry
+  /// run showed.
   public ChangeRequest atSequence(long expected) {
     sequence = expected;
     return this;

@@ -7,13 +7,13 @@ import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.ChangeAuditContext;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -153,15 +153,17 @@ public final class ChangeService {
   /// Applies a change and throws on failure. Since the caller sees errors, only applied plans and
   /// admission rejections are recorded, under a verb derived from the change.
   ///
-  /// @throws StorageSystemException if the change fails or cannot be recorded: `Refused` before, `PartiallyApplied`
-  ///     afterwards
+  /// @throws StorageSystemException if the change fails or cannot be recorded: `Refused` before,
+  ///   `PartiallyApplied` afterwards
   /// @throws IOException only from the request's change factory or confirmation
   public ChangeResult change(ChangeRequest request) throws StorageSystemException, IOException {
     var system = request.system;
     var factory = request.factory;
     for (var attempt = 1; ; attempt++) {
-      var seen = factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
-      var change = factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
+      var seen =
+          factory == null ? Optional.<Inventory>empty() : Optional.of(system.basicInventory());
+      var change =
+          factory == null ? Objects.requireNonNull(request.change) : factory.of(seen.get());
       var derived = AuditVerbMapper.intent(request.author, system.name(), change, seen);
       var intent = request.verb == null ? derived : derived.withVerb(request.verb);
       var verdict = admissionCheck.check(system, change);
@@ -204,7 +206,8 @@ public final class ChangeService {
   /// Applies a fixed change without confirmation. Not for a dry run.
   ///
   /// @throws StorageSystemException if the change fails or cannot be recorded
-  public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change) throws StorageSystemException {
+  public PlanOutcome change(StorageSystem system, ChangeAuthor author, Change change)
+      throws StorageSystemException {
     try {
       return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
     } catch (IOException e) {
@@ -217,7 +220,11 @@ public final class ChangeService {
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
   public ActionResult attempt(
-      StorageSystem system, AuditIntent intent, Change change, String reason, ProgressMonitor progress)
+      StorageSystem system,
+      AuditIntent intent,
+      Change change,
+      String reason,
+      ProgressMonitor progress)
       throws IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
@@ -235,11 +242,15 @@ public final class ChangeService {
       if (plan.isEmpty()) {
         return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
       }
-      var fullReason = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
-      var purpose = new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), fullReason));
+      var fullReason =
+          Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
+      var purpose =
+          new ChangeAuditContext(intent.verb(), "%s: %s".formatted(intent.actor(), fullReason));
       var applied =
-          apply(system, intent, plan, fullReason, null, () -> purpose.apply(system, plan, progress));
-      if (!(applied.thrown() instanceof StorageSystemException.StalePlan) || attempt == MAX_ATTEMPTS) {
+          apply(
+              system, intent, plan, fullReason, null, () -> purpose.apply(system, plan, progress));
+      if (!(applied.thrown() instanceof StorageSystemException.StalePlan)
+          || attempt == MAX_ATTEMPTS) {
         return applied.result();
       }
     }
@@ -256,7 +267,8 @@ public final class ChangeService {
   ///
   /// @throws IOException if the audit log cannot be written
   public ActionResult skip(AuditIntent intent, String reason) throws IOException {
-    return recordResult(intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
+    return recordResult(
+        intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
   }
 
   /// A change that has no plan, such as one of the nodes of a cluster.
@@ -270,8 +282,10 @@ public final class ChangeService {
 
   /// Makes such a change between its two audit lines. Not for a dry run.
   ///
-  /// @throws StorageSystemException also if it cannot be recorded: `Refused` before, `PartiallyApplied` afterwards
-  public <T> T perform(AuditIntent intent, String reason, UnplannedChange<T> change) throws StorageSystemException {
+  /// @throws StorageSystemException also if it cannot be recorded: `Refused` before,
+  ///   `PartiallyApplied` afterwards
+  public <T> T perform(AuditIntent intent, String reason, UnplannedChange<T> change)
+      throws StorageSystemException {
     if (recorders == null) {
       return change.run();
     }
@@ -286,7 +300,8 @@ public final class ChangeService {
         return result;
       } catch (StorageSystemException failure) {
         var message = "%s; %s".formatted(reason, failure.getMessage());
-        pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), message)));
+        pending.end(
+            List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), message)));
         throw failure;
       }
     } catch (IOException e) {
@@ -302,20 +317,35 @@ public final class ChangeService {
   /// Finishes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageSystemException if the plan cannot be finished or recorded
-  public PlanOutcome finish(StorageSystem system, ChangeAuthor author, UnfinishedPlan unfinished, ProgressMonitor progress)
+  public PlanOutcome finish(
+      StorageSystem system,
+      ChangeAuthor author,
+      UnfinishedPlan unfinished,
+      ProgressMonitor progress)
       throws StorageSystemException {
-    return recover(system, author, "plan.finish", unfinished.plan(), () -> system.resume(unfinished, progress));
+    return recover(
+        system,
+        author,
+        "plan.finish",
+        unfinished.plan(),
+        () -> system.resume(unfinished, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageSystemException if the plan cannot be rolled back or recorded
-  public PlanOutcome undo(StorageSystem system, ChangeAuthor author, UnfinishedPlan unfinished, ProgressMonitor progress)
+  public PlanOutcome undo(
+      StorageSystem system,
+      ChangeAuthor author,
+      UnfinishedPlan unfinished,
+      ProgressMonitor progress)
       throws StorageSystemException {
-    return recover(system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
+    return recover(
+        system, author, "plan.undo", unfinished.plan(), () -> system.undo(unfinished, progress));
   }
 
-  private PlanOutcome recover(StorageSystem system, ChangeAuthor author, String verb, Plan plan, DriverCall work)
+  private PlanOutcome recover(
+      StorageSystem system, ChangeAuthor author, String verb, Plan plan, DriverCall work)
       throws StorageSystemException {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
@@ -385,7 +415,7 @@ public final class ChangeService {
     } catch (OutcomeNotRecordedException e) {
       throw new StorageSystemException.PartiallyApplied(
           ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
-              + " record this when it starts")
+                  + " record this when it starts")
               .formatted(plan.id(), e.getMessage()),
           e);
     } catch (IOException e) {
@@ -396,7 +426,8 @@ public final class ChangeService {
   /// Applies a plan between its two audit lines, and announces it.
   ///
   /// @param fields what the record keeps of a person's change; null for a run
-  /// @throws IOException if it cannot be recorded; only with [OutcomeNotRecordedException] was anything done
+  /// @throws IOException if it cannot be recorded; only with [OutcomeNotRecordedException] was
+  ///   anything done
   private Execution apply(
       StorageSystem system,
       AuditIntent intent,
@@ -471,10 +502,12 @@ public final class ChangeService {
     return recordResult(intent, result, "%s; %s".formatted(reason, result.message()));
   }
 
-  private ActionResult recordResult(AuditIntent intent, ActionResult result, String reason) throws IOException {
+  private ActionResult recordResult(AuditIntent intent, ActionResult result, String reason)
+      throws IOException {
     if (recorders != null) {
       try (var open = recorders.open()) {
-        open.recorder().recordEvent(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
+        open.recorder()
+            .recordEvent(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
       }
     }
     return result;
@@ -492,7 +525,8 @@ public final class ChangeService {
     var refusal = "the change was rejected because it cannot be audited: ";
     var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
     return shortage.isPresent()
-        ? new StorageSystemException.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
+        ? new StorageSystemException.OutOfSpace(
+            refusal + shortage.get() + "; free some space there", 0)
         : new StorageSystemException.Refused(refusal + e.getMessage());
   }
 
@@ -507,7 +541,10 @@ public final class ChangeService {
   ///
   /// @param commands the plan's commands that were actually run
   record Execution(
-      ActionResult result, @Nullable Exception thrown, List<ExecutedCommand> commands, Duration took) {
+      ActionResult result,
+      @Nullable Exception thrown,
+      List<ExecutedCommand> commands,
+      Duration took) {
 
     /// Returns a copy with additional effects, if it has an outcome.
     Execution alsoWith(List<String> effects) {

@@ -59,7 +59,9 @@ public final class PendingChange {
     audit.end(
         outcomes.isEmpty()
             ? List.of(intent.outcome(AuditResult.DONE, "there was nothing to do"))
-            : outcomes.stream().map(one -> one.withTargets(one.targets(), intent.decision())).toList());
+            : outcomes.stream()
+                .map(one -> one.withTargets(one.targets(), intent.decision()))
+                .toList());
   }
 
   /// Records an unknown outcome for each intent whose process has ended. Intents of plans are left
@@ -72,7 +74,7 @@ public final class PendingChange {
       if (isAbandoned(open.entry()) && !hasEndedSince(audit, open.entry())) {
         var reason =
             ("outcome unknown: the process that wrote record %d has exited; check whether"
-                + " the change was applied")
+                    + " the change was applied")
                 .formatted(open.sequence());
         audit.append(open.entry().outcome(AuditResult.PARTIAL, reason));
       }

@@ -53,7 +53,8 @@ public final class PlanRecovery {
   ///
   /// @throws StorageSystemException if the host cannot be queried
   /// @throws IOException if the audit log cannot be written
-  public RecoveryResult recover(@Nullable Inventory seen) throws StorageSystemException, IOException {
+  public RecoveryResult recover(@Nullable Inventory seen)
+      throws StorageSystemException, IOException {
     return recoverAll(
         () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
   }
@@ -77,7 +78,9 @@ public final class PlanRecovery {
             .filter(volume -> volume.tags().contains(VolumeTags.VERIFY))
             .<Change>map(clone -> new Change.Purge(clone.uuid()))
             .toList();
-    return all.stream().filter(interrupted -> !removals.contains(interrupted.plan().change())).toList();
+    return all.stream()
+        .filter(interrupted -> !removals.contains(interrupted.plan().change()))
+        .toList();
   }
 
   private interface PlanFinder {
@@ -103,7 +106,9 @@ public final class PlanRecovery {
     if (!abandoned.isEmpty()) {
       close(abandoned);
     }
-    return unfinished.isEmpty() && abandoned.isEmpty() ? RecoveryResult.NOTHING : RecoveryResult.ALL;
+    return unfinished.isEmpty() && abandoned.isEmpty()
+        ? RecoveryResult.NOTHING
+        : RecoveryResult.ALL;
   }
 
   /// Whether an open change was abandoned by its process.
@@ -124,16 +129,18 @@ public final class PlanRecovery {
   private boolean finish(UnfinishedPlan interrupted) throws IOException {
     var plan = interrupted.plan();
     var system = host.system();
-    var intent = new AuditIntent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
+    var intent =
+        new AuditIntent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
     var open = openOf(plan, intent);
     var execution =
-        state.changes().execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
+        state
+            .changes()
+            .execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
     var message = execution.result().message();
     var isDone = execution.thrown() == null;
     state.changes().notifyListeners(plan, !isDone);
     if (isDone) {
-      var reason =
-          "recovered the plan started at %s: %s".formatted(interrupted.begunAt(), message);
+      var reason = "recovered the plan started at %s: %s".formatted(interrupted.begunAt(), message);
       recorder.end(open, reason, execution, null);
     } else {
       var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
@@ -143,7 +150,8 @@ public final class PlanRecovery {
       recorder.recordEvent(intent, reason, execution);
       state
           .problems()
-          .report(host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, interrupted.begunAt());
+          .report(
+              host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, interrupted.begunAt());
     }
     return isDone;
   }
@@ -159,15 +167,15 @@ public final class PlanRecovery {
   }
 
   /// Closes changes that the system finished but the agent died before recording.
-  private void close(List<ChangeRecorder.OpenChange> open) throws StorageSystemException, IOException {
+  private void close(List<ChangeRecorder.OpenChange> open)
+      throws StorageSystemException, IOException {
     var inventory = host.system().inventory();
     for (var change : open) {
       long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);
       if (change.isRead()) {
         recorder.endRead(change, AuditResult.FAILED, "outcome unknown; run it again");
       } else if (sequence == change.sequence()) {
-        recorder.end(
-            change, AuditResult.FAILED, "interrupted before anything was changed");
+        recorder.end(change, AuditResult.FAILED, "interrupted before anything was changed");
       } else {
         recorder.end(
             change,

@@ -2,8 +2,8 @@ package io.lumeo.agent.change;
 
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.util.OptionalLong;

@@ -1,17 +1,17 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.watch.HostMonitorRegistry;
 import io.lumeo.agent.watch.HostStatus;
 import io.lumeo.agent.watch.IntervalJob;
-import io.lumeo.agent.watch.HostMonitorRegistry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.storage.Inventory;
 import java.time.Duration;
 import java.time.Instant;
@@ -111,7 +111,9 @@ public final class ForecastJob implements PeriodicJob {
       Configuration configuration,
       Instant now) {
     var from = now.minus(HISTORY);
-    var events = ForecastEventExtractor.of(audit.apply(since(from).withVerbs(ForecastEventExtractor.VERBS)), inventory);
+    var events =
+        ForecastEventExtractor.of(
+            audit.apply(since(from).withVerbs(ForecastEventExtractor.VERBS)), inventory);
     rules
         .events(inventory, from)
         .forEach((pool, changes) ->

@@ -1,14 +1,14 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.SeriesForecast;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /// The time-to-full forecast of one pool or volume, for REST and the command line.
 ///
 /// @param target the resource: `data`, `data-with-group`, `metadata`, `file-system`,
-///     `snapshot-store`
+///   `snapshot-store`
 /// @param sizeBytes the capacity
 /// @param growthBytesPerDay negative when usage shrinks; null with too little data
 /// @param fullAt the median (P50) time at which it is full; null if it is not expected to fill

@@ -2,10 +2,10 @@ package io.lumeo.agent.forecast;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.watch.HostStatus;
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.CapacityKind;
-import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.trend.BurstFillRate;
 import io.lumeo.policies.GrowthTarget;
 import java.time.Duration;

@@ -66,14 +66,16 @@ public record GrowthRuleSet(List<GrowthSettings> growth) {
     var groupBytes = group.data().sizeBytes();
     var reserve =
         managed
-            ? rule.map(any -> AutoExtendCandidate.reserve(any, groupBytes).toBytes(groupBytes)).orElse(0L)
+            ? rule.map(any -> AutoExtendCandidate.reserve(any, groupBytes).toBytes(groupBytes))
+                .orElse(0L)
             : 0L;
     return new PoolHeadroom(size, group.data().freeBytes(), reserve, cap).reachableBytes();
   }
 
   /// The UUIDs of the file systems and snapshot stores that Lumeo can extend before they are full.
   Set<String> extendedVolumes(Inventory inventory, Instant now) {
-    return AutoExtendCandidate.of(inventory.system(), inventory, growth, ForecastSource.none()).stream()
+    return AutoExtendCandidate.of(inventory.system(), inventory, growth, ForecastSource.none())
+        .stream()
         .filter(item -> inventory.volume(item.uuid()).isPresent())
         .filter(item -> item.decideWhenFull(now) instanceof GrowthDecision.Grow)
         .map(AutoExtendCandidate::uuid)
@@ -84,7 +86,8 @@ public record GrowthRuleSet(List<GrowthSettings> growth) {
   /// reserve.
   public Map<String, Long> spaceForNextSteps(Inventory inventory) {
     var required = new HashMap<String, Long>();
-    for (var item : AutoExtendCandidate.of(inventory.system(), inventory, growth, ForecastSource.none())) {
+    for (var item :
+        AutoExtendCandidate.of(inventory.system(), inventory, growth, ForecastSource.none())) {
       if (item.spaceForNextStep() > 0) {
         required.merge(item.group(), item.spaceForNextStep(), Math::max);
       }

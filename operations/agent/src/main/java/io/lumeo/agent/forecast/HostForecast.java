@@ -1,17 +1,17 @@
 package io.lumeo.agent.forecast;
 
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.forecasts.UsageEvent;
-import io.lumeo.forecasts.Forecaster;
 import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.CapacityRequirement;
 import io.lumeo.forecasts.ExhaustionForecast;
 import io.lumeo.forecasts.ExhaustionForecast.Resource;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.ForecastResult;
+import io.lumeo.forecasts.Forecaster;
 import io.lumeo.forecasts.OverProvisioning;
-import io.lumeo.forecasts.CapacityRequirement;
-import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.forecasts.UsageEvent;
 import io.lumeo.forecasts.WhatIfForecast;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -136,10 +136,16 @@ public record HostForecast(
             new Resource(uuid, capacity.resource(), used, (double) size, extended.contains(uuid)));
       }
       var promised = provisioning.get(uuid);
-      if (capacity.resource() == CapacityKind.DATA && promised != null && promised.reachableBytes() > size) {
+      if (capacity.resource() == CapacityKind.DATA
+          && promised != null
+          && promised.reachableBytes() > size) {
         resources.add(
             new Resource(
-                uuid, CapacityKind.DATA_WITH_GROUP, used, (double) promised.reachableBytes(), false));
+                uuid,
+                CapacityKind.DATA_WITH_GROUP,
+                used,
+                (double) promised.reachableBytes(),
+                false));
       }
     }
     return resources;
@@ -200,7 +206,8 @@ public record HostForecast(
   }
 
   private Optional<CapacityRequirement.Item> item(Pool pool) {
-    return item(pool.uuid(), SeriesMetric.DATA_USED, pool.data().sizeBytes(), pool.data().usedBytes());
+    return item(
+        pool.uuid(), SeriesMetric.DATA_USED, pool.data().sizeBytes(), pool.data().usedBytes());
   }
 
   private Optional<CapacityRequirement.Item> item(Volume volume) {
@@ -212,8 +219,10 @@ public record HostForecast(
         usage == null ? 0 : usage.usedBytes());
   }
 
-  private Optional<CapacityRequirement.Item> item(String uuid, SeriesMetric used, long sizeBytes, long usedBytes) {
+  private Optional<CapacityRequirement.Item> item(
+      String uuid, SeriesMetric used, long sizeBytes, long usedBytes) {
     return outlook(uuid, used)
-        .map(outlook -> new CapacityRequirement.Item(outlook, (double) sizeBytes, (double) usedBytes));
+        .map(outlook ->
+            new CapacityRequirement.Item(outlook, (double) sizeBytes, (double) usedBytes));
   }
 }

@@ -1,13 +1,13 @@
 package io.lumeo.agent.forecast;
 
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.configuration.settings.VolumeSelector;
-import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.ScheduleSettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.forecasts.UsageEvent;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotTags;
@@ -95,7 +95,8 @@ public final class PolicyChangeDetector {
                   Optional.of(
                       configuration.policies().stream()
                           .filter(PolicySettings::enabled)
-                          .collect(Collectors.toUnmodifiableMap(PolicySettings::id, PolicyRules::of)));
+                          .collect(
+                              Collectors.toUnmodifiableMap(PolicySettings::id, PolicyRules::of)));
               case ConfigParseResult.Invalid _ -> Optional.empty();
             });
   }

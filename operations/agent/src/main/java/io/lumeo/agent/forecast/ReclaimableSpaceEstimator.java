@@ -87,7 +87,8 @@ record ReclaimableSpaceEstimator(Inventory inventory, Map<String, SnapshotSpace>
         .filter(snapshot -> snapshot.createdAt() != null && inIt.contains(snapshot.uuid()))
         .sorted(Comparator.comparing(ReclaimableSpaceEstimator::createdAt))
         .collect(
-            Collectors.groupingBy(RetentionCandidate::volume, Collectors.toCollection(ArrayList::new)));
+            Collectors.groupingBy(
+                RetentionCandidate::volume, Collectors.toCollection(ArrayList::new)));
   }
 
   private static Instant createdAt(RetentionCandidate snapshot) {

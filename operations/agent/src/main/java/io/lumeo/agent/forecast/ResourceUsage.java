@@ -33,10 +33,16 @@ public record ResourceUsage(SeriesKey series, CapacityKind resource, SpaceUsage 
   }
 
   private static void add(
-      List<ResourceUsage> all, Inventory inventory, String uuid, CapacityKind resource, @Nullable SpaceUsage usage) {
+      List<ResourceUsage> all,
+      Inventory inventory,
+      String uuid,
+      CapacityKind resource,
+      @Nullable SpaceUsage usage) {
     // A cluster has no size while it waits for its datanodes.
     if (usage != null && usage.sizeBytes() > 0) {
-      all.add(new ResourceUsage(new SeriesKey(inventory.system(), uuid, resource.used()), resource, usage));
+      all.add(
+          new ResourceUsage(
+              new SeriesKey(inventory.system(), uuid, resource.used()), resource, usage));
     }
   }
 }

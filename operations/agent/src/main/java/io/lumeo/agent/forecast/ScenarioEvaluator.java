@@ -76,7 +76,8 @@ public record ScenarioEvaluator(
   }
 
   private Set<String> deletedBy(RetentionPolicy rules) {
-    return RetentionPlanner.plan(VolumeSelection.snapshots(inventory, Set.of()), rules, now, Duration.ZERO)
+    return RetentionPlanner.plan(
+            VolumeSelection.snapshots(inventory, Set.of()), rules, now, Duration.ZERO)
         .verdicts()
         .stream()
         .filter(verdict -> !verdict.keep())

@@ -1,7 +1,7 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
@@ -88,7 +88,8 @@ public final class SizeIncreaseDetector {
   private void add(String subject, SortedMap<String, String> labels, long fromBytes, long toBytes) {
     var title =
         "%s on %s was extended from %s to %s"
-            .formatted(subject, now.system(), HumanFormat.bytes(fromBytes), HumanFormat.bytes(toBytes));
+            .formatted(
+                subject, now.system(), HumanFormat.bytes(fromBytes), HumanFormat.bytes(toBytes));
     var text =
         new AlertText(
             title, "No action is required unless it grows faster than expected.", List.of());

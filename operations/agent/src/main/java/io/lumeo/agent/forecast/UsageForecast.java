@@ -2,10 +2,10 @@ package io.lumeo.agent.forecast;
 
 import io.lumeo.agent.watch.GrowthReportBuilder;
 import io.lumeo.alerts.AlertRule;
-import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.ExhaustionForecast;
 import io.lumeo.forecasts.ForecastResult;
+import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -61,7 +61,8 @@ public record UsageForecast(
       Inventory inventory, HostForecast outlook, List<AlertRule> rules) {
     var first = ExhaustionForecast.first(outlook.dates());
     var usages = new HashMap<SeriesKey, SpaceUsage>();
-    ResourceUsage.of(inventory).forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
+    ResourceUsage.of(inventory)
+        .forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {
       var used = outlook.outlook(date.uuid(), date.kind().used());
@@ -103,7 +104,8 @@ public record UsageForecast(
     return advice.orElse(List.of());
   }
 
-  private static List<Level> levels(ExhaustionForecast date, ForecastResult used, List<AlertRule> rules) {
+  private static List<Level> levels(
+      ExhaustionForecast date, ForecastResult used, List<AlertRule> rules) {
     var levels = new ArrayList<Level>();
     rules.stream()
         .filter(rule -> rule.code() == WARNED_BY.get(date.kind()))
@@ -113,7 +115,8 @@ public record UsageForecast(
     return levels;
   }
 
-  private static Level level(AlertRule rule, AlertRule.Step step, ExhaustionForecast date, ForecastResult used) {
+  private static Level level(
+      AlertRule rule, AlertRule.Step step, ExhaustionForecast date, ForecastResult used) {
     var share = rule.usedShare(step);
     return new Level(step.severity().label(), share, used.reaches(share * date.limitBytes()));
   }

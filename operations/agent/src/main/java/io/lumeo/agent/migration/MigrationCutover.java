@@ -1,8 +1,8 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.agent.runs.SnapshotHookRunner;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotHookRunner;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.CommandHook;
@@ -31,8 +31,8 @@ import java.util.function.Predicate;
 /// ```
 ///
 /// The new volume's name is the commit. Before it nothing counts, and another attempt starts over
-/// with what has arrived; after it another attempt only does the rest, and never transfers again. The
-/// old volume's [tag][VolumeMigration#departureTag] tells that even when the new one is gone.
+/// with what has arrived; after it another attempt only does the rest, and never transfers again.
+/// The old volume's [tag][VolumeMigration#departureTag] tells that even when the new one is gone.
 public final class MigrationCutover {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -112,7 +112,8 @@ public final class MigrationCutover {
   /// @param stop stops the writer on the source host
   /// @param timeout how long to wait for the writer
   /// @throws Busy if the volume is in use, or was written to before the commit
-  /// @throws StorageSystemException.Refused if it was written to afterwards, or the new volume is gone
+  /// @throws StorageSystemException.Refused if it was written to afterwards, or the new volume is
+  ///   gone
   /// @throws StorageSystemException.Cancelled if cancelled before the volume is fenced
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
@@ -151,7 +152,8 @@ public final class MigrationCutover {
     checkCancelled();
     if (stop.isPresent()) {
       stages.accept(Stage.STOPPING_WRITER);
-      var hooks = new SnapshotHookRunner(context, ResolvedPolicy.of(migration.policy()), context.now());
+      var hooks =
+          new SnapshotHookRunner(context, ResolvedPolicy.of(migration.policy()), context.now());
       var result = hooks.stop(stop.get());
       if (!result.isSuccess()) {
         throw new StorageSystemException.CommandFailed(result.message());
@@ -165,7 +167,8 @@ public final class MigrationCutover {
     }
     while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(timeout) < 0) {
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
+        throw new StorageSystemException.Cancelled(
+            "cancelled while waiting; the volume has not moved");
       }
       checkCancelled();
       time.newWakeup().await(POLL_INTERVAL);
@@ -240,7 +243,8 @@ public final class MigrationCutover {
   /// Takes the fence away, unless the new volume has its name in spite of the failure.
   ///
   /// @return whether it did
-  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageSystemException {
+  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived)
+      throws StorageSystemException {
     try {
       if (mayHaveArrived && migration.isCommitted(run.readSource(), run.recoverTarget())) {
         return false;
@@ -273,19 +277,27 @@ public final class MigrationCutover {
 
   /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
   private Volume lastSnapshot(CopyTarget targetState, String copy) throws StorageSystemException {
-    var copied = targetState.inventory().volume(copy).flatMap(whole -> VolumeTags.copySourceIn(whole.tags()));
+    var copied =
+        targetState
+            .inventory()
+            .volume(copy)
+            .flatMap(whole -> VolumeTags.copySourceIn(whole.tags()));
     checkUnused();
     var sourceState = run.readSource();
     var volume = run.volume(sourceState);
     var name = migration.marked(sourceState, volume.pool(), migration.source().name() + "-last-");
     var last =
         run.snapshot(
-            run.context().host(), sourceState, volume, name, new TreeSet<>(List.of(migration.tag())));
+            run.context().host(),
+            sourceState,
+            volume,
+            name,
+            new TreeSet<>(List.of(migration.tag())));
     var before = copied.flatMap(sourceState::volume);
     if (before.isEmpty() || differ(last, before.get())) {
       throw new Busy(
           ("%s was written to during the final transfer, so it has not moved; stop using"
-              + " it, then retry")
+                  + " it, then retry")
               .formatted(migration.source().name()));
     }
     return last;
@@ -308,7 +320,8 @@ public final class MigrationCutover {
         run.target(),
         targetState.inventory(),
         draft,
-        migration.marked(targetState.inventory(), draft.pool(), migration.settings().name() + "-first-"),
+        migration.marked(
+            targetState.inventory(), draft.pool(), migration.settings().name() + "-first-"),
         new TreeSet<>(List.of(migration.tag(), VolumeTags.sameAs(last.uuid()))));
     return draft;
   }
@@ -344,14 +357,21 @@ public final class MigrationCutover {
             .map(PolicySettings::id)
             .toList();
     return new Result(
-        volume, old, last, transferredBytes, unselecting, left, sourceState, targetState.inventory());
+        volume,
+        old,
+        last,
+        transferredBytes,
+        unselecting,
+        left,
+        sourceState,
+        targetState.inventory());
   }
 
   /// The new volume may have been in use for days, if a finish was killed.
   private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
     return new StorageSystemException.Refused(
         ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"
-            + " cancel the migration, which keeps both volumes")
+                + " cancel the migration, which keeps both volumes")
             .formatted(
                 migration.source().name(),
                 old,
@@ -388,7 +408,7 @@ public final class MigrationCutover {
         .orElseThrow(() ->
             new StorageSystemException.Refused(
                 ("%s; the old volume may be out of date, so it is not transferred again;"
-                    + " cancel the migration, which keeps it")
+                        + " cancel the migration, which keeps it")
                     .formatted(run.goneSince())));
   }
 

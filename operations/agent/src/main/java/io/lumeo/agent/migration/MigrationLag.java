@@ -1,8 +1,8 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageSystemException;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isFinishing whether a cutover has started and not ended
 /// @param copiedUpTo the creation time of the newest fully replicated snapshot, or null
 /// @param pendingBytes the difference between that and the newest snapshot, excluding later writes;
-///     null if there is no snapshot
+///   null if there is no snapshot
 public record MigrationLag(
     boolean isFinishing, @Nullable Instant copiedUpTo, @Nullable Long pendingBytes) {
 
@@ -29,7 +29,8 @@ public record MigrationLag(
     var there = CopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());
     var newest =
-        ReplicationBacklog.policySnapshots(policy, here).stream().max(Comparator.comparing(SnapshotCopier::takenAt));
+        ReplicationBacklog.policySnapshots(policy, here).stream()
+            .max(Comparator.comparing(SnapshotCopier::takenAt));
     var copier =
         new SnapshotCopier(
             source.system(),
@@ -39,7 +40,8 @@ public record MigrationLag(
             });
     return new MigrationLag(
         migration.isFenced(here),
-        ReplicationBacklog.replicatedUpTo(policy, Set.of(migration.settings().volume()), here, there)
+        ReplicationBacklog.replicatedUpTo(
+                policy, Set.of(migration.settings().volume()), here, there)
             .orElse(null),
         newest.isEmpty()
             ? null

@@ -11,8 +11,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/// The locks that serialize a [VolumeMigration]'s scheduled runs and manual operations, within and across
-/// processes. Not thread-safe.
+/// The locks that serialize a [VolumeMigration]'s scheduled runs and manual operations, within and
+/// across processes. Not thread-safe.
 ///
 /// Snapshots, retention of copies and copying each have a lock, so that a long copy delays no
 /// snapshot. A scheduled run takes its own lock or is skipped; a manual operation waits for all. A
@@ -42,7 +42,8 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Whether a cancel is waiting for the other locks.
-  static boolean isCancelWaiting(RunContext context, VolumeMigration migration) throws StorageSystemException {
+  static boolean isCancelWaiting(RunContext context, VolumeMigration migration)
+      throws StorageSystemException {
     try (var probe = new MigrationLocks(context.configuration())) {
       return !probe.add(ofCancelling(migration));
     }
@@ -88,8 +89,8 @@ public final class MigrationLocks implements AutoCloseable {
   ///
   /// @return empty if the lock is held or the migration has ended
   /// @throws StorageSystemException if the lock file cannot be used
-  public static Optional<MigrationLocks> tryAcquire(RunContext context, VolumeMigration migration, String name)
-      throws StorageSystemException {
+  public static Optional<MigrationLocks> tryAcquire(
+      RunContext context, VolumeMigration migration, String name) throws StorageSystemException {
     var taken = new MigrationLocks(context.configuration());
     if (!taken.add(name)) {
       return Optional.empty();

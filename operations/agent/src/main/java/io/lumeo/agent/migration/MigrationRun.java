@@ -3,15 +3,15 @@ package io.lumeo.agent.migration;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.runs.ReplicationBacklog;
-import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
@@ -139,7 +139,8 @@ public record MigrationRun(
   }
 
   /// The inventories only supply names; the copier reads its own.
-  private CopyResult transfer(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
+  private CopyResult transfer(
+      Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
@@ -159,7 +160,8 @@ public record MigrationRun(
   /// copies. A new volume that may be in use stays, and so does the fence then.
   ///
   /// @return what stays behind, in sentences
-  /// @throws StorageSystemException if a step fails, or the volume is fenced and the target is unreachable
+  /// @throws StorageSystemException if a step fails, or the volume is fenced and the target is
+  ///   unreachable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public List<String> cancel() throws StorageSystemException, IOException, InterruptedException {
@@ -259,7 +261,12 @@ public record MigrationRun(
     var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
         new Change.CreateSnapshot(
-            volume.uuid(), name, null, false, true, SnapshotTags.withCreationTags(tags, name, true));
+            volume.uuid(),
+            name,
+            null,
+            false,
+            true,
+            SnapshotTags.withCreationTags(tags, name, true));
     return create(host, change, volume.uuid());
   }
 
@@ -269,8 +276,9 @@ public record MigrationRun(
     return host.system().basicInventory().volumes().stream()
         .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
         .findFirst()
-        .orElseThrow(
-            () -> new NotFound("the new volume on %s no longer exists; try again".formatted(host.name())));
+        .orElseThrow(() ->
+            new NotFound(
+                "the new volume on %s no longer exists; try again".formatted(host.name())));
   }
 
   void apply(ManagedHost host, Change change) throws StorageSystemException {
@@ -289,7 +297,8 @@ public record MigrationRun(
   /// Makes the new volume usable, also after a boot.
   void activate(Volume arrived) throws StorageSystemException {
     applyIfSupported(target, new Change.Activate(arrived.uuid(), true));
-    applyIfSupported(target, new Change.Maintain(arrived.uuid(), Change.MaintenanceTask.AUTOACTIVATE));
+    applyIfSupported(
+        target, new Change.Maintain(arrived.uuid(), Change.MaintenanceTask.AUTOACTIVATE));
   }
 
   /// Ends the plans of a killed finish. An agent would do so later, and fence a volume that is in
@@ -389,7 +398,8 @@ public record MigrationRun(
         && (volume.isSnapshot() || VolumeTags.isIncompleteCopy(volume.tags()));
   }
 
-  private List<String> delete(ManagedHost host, Predicate<Volume> unwanted) throws StorageSystemException {
+  private List<String> delete(ManagedHost host, Predicate<Volume> unwanted)
+      throws StorageSystemException {
     return delete(host, host.system().basicInventory(), unwanted);
   }
 

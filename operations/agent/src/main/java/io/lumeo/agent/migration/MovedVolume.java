@@ -1,8 +1,8 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -41,7 +41,8 @@ public record MovedVolume(
         .forEach(notes::add);
     return new MovedVolume(
         address(
-            names(endpoints.target(), finished.targetState(), migration.targetSystem()), finished.volume()),
+            names(endpoints.target(), finished.targetState(), migration.targetSystem()),
+            finished.volume()),
         migration.settings().host().isPresent() ? null : endpoints.target().name(),
         finished.volume().uuid(),
         finished.volume().attributes().address(),

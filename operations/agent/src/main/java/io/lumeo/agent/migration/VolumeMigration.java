@@ -46,8 +46,8 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
     return allOf(configuration).stream()
         .filter(migration -> migration.id().equals(id))
         .findFirst()
-        .orElseThrow(
-            () -> new NotFound("migration '%s' does not exist".formatted(HumanFormat.sanitize(id))));
+        .orElseThrow(() ->
+            new NotFound("migration '%s' does not exist".formatted(HumanFormat.sanitize(id))));
   }
 
   /// Checks that a volume is not the target of an unfinished migration.

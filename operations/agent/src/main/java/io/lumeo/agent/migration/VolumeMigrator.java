@@ -7,11 +7,11 @@ import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// repeated and no scheduled run interferes.
 ///
 /// @param progress also cancels waiting for a lock or for the writer
-public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeSource time, ProgressMonitor progress) {
+public record VolumeMigrator(
+    Environment environment, ChangeAuthor author, TimeSource time, ProgressMonitor progress) {
   /// The default snapshot schedule of a migration.
   public static final String DEFAULT_SCHEDULE = "*/15 * * * *";
 
@@ -105,12 +106,16 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
 
   /// A migration with its two hosts.
   public record Endpoints(
-      Configuration configuration, VolumeMigration migration, ManagedHost source, ManagedHost target) {
+      Configuration configuration,
+      VolumeMigration migration,
+      ManagedHost source,
+      ManagedHost target) {
     /// Opens both hosts without contacting them.
     ///
     /// @throws StorageSystemException if a host is unknown or cannot be opened
     /// @throws IOException if the configuration or state cannot be accessed
-    public static Endpoints of(Environment environment, Configuration configuration, VolumeMigration migration)
+    public static Endpoints of(
+        Environment environment, Configuration configuration, VolumeMigration migration)
         throws StorageSystemException, IOException {
       var from = migration.sourceHost(configuration);
       var to = migration.targetHost(configuration);
@@ -148,7 +153,11 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public Proposal propose(
-      VolumeNameResolver names, String volume, Target target, String schedule, RandomGenerator random)
+      VolumeNameResolver names,
+      String volume,
+      Target target,
+      String schedule,
+      RandomGenerator random)
       throws StorageSystemException, IOException, InterruptedException {
     var editor = environment.editor();
     var moving = IncompleteCopyValidator.check(names.volume(volume));
@@ -171,7 +180,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
         run -> {
           run.check();
           var sectors =
-              SectorSizes.of(endpoints.source().system(), moving, host.system(), there.pool().uuid());
+              SectorSizes.of(
+                  endpoints.source().system(), moving, host.system(), there.pool().uuid());
           return new Proposal(endpoints, addition, sectors.warnings());
         });
   }
@@ -207,7 +217,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
   /// @throws StorageSystemException if the snapshot cannot be created
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public void snapshot(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+  public void snapshot(Endpoints endpoints)
+      throws StorageSystemException, IOException, InterruptedException {
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofSnapshots(endpoints.migration())))) {
       var _ = run(endpoints, MigrationRun::snapshot);
     }
@@ -219,7 +230,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
   /// @throws StorageSystemException if the snapshot or transfer fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public long catchUp(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+  public long catchUp(Endpoints endpoints)
+      throws StorageSystemException, IOException, InterruptedException {
     try (var _ = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       return run(endpoints, run -> run.catchUp(progress)).transferredBytes();
     }
@@ -245,23 +257,30 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
   /// Moves the volume permanently with [MigrationCutover#finish], and removes the policy.
   ///
   /// @param stages receives each stage as it starts
-  /// @throws StorageSystemException.PartiallyApplied with the new address, if only the removal failed
+  /// @throws StorageSystemException.PartiallyApplied with the new address, if only the removal
+  ///   failed
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
   public MovedVolume finish(
-      Endpoints endpoints, Optional<CommandHook> stop, Duration timeout, Consumer<MigrationCutover.Stage> stages)
+      Endpoints endpoints,
+      Optional<CommandHook> stop,
+      Duration timeout,
+      Consumer<MigrationCutover.Stage> stages)
       throws StorageSystemException, IOException, InterruptedException {
     try (var locks = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       checkRemovable(endpoints.migration());
       var moved =
           MovedVolume.of(
-              endpoints, run(endpoints, run -> new MigrationCutover(run, progress, stages).finish(stop, timeout)));
+              endpoints,
+              run(
+                  endpoints,
+                  run -> new MigrationCutover(run, progress, stages).finish(stop, timeout)));
       try {
         remove(endpoints.migration(), locks);
       } catch (StorageSystemException | IOException failure) {
         throw new StorageSystemException.PartiallyApplied(
             ("the volume has moved to %s, but its policy could not be removed: %s; then"
-                + " finish again")
+                    + " finish again")
                 .formatted(moved.volume(), failure.getMessage()),
             failure);
       }
@@ -276,7 +295,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
   /// @throws StorageSystemException if the cleanup or removal fails
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public List<String> cancel(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+  public List<String> cancel(Endpoints endpoints)
+      throws StorageSystemException, IOException, InterruptedException {
     var migration = endpoints.migration();
     try (var _ = lock(endpoints, List.of(MigrationLocks.ofCancelling(migration)))) {
       checkRemovable(migration);
@@ -316,7 +336,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
           await(locks, name);
         }
       }
-      var _ = VolumeMigration.withId(environment.editor().configuration(), endpoints.migration().id());
+      var _ =
+          VolumeMigration.withId(environment.editor().configuration(), endpoints.migration().id());
       return locks;
     } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
       locks.close();
@@ -329,7 +350,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
     environment.waiting();
     while (!locks.add(name)) {
       if (progress.isCancelled()) {
-        throw new StorageSystemException.Cancelled("cancelled while waiting; the volume has not moved");
+        throw new StorageSystemException.Cancelled(
+            "cancelled while waiting; the volume has not moved");
       }
       time.newWakeup().await(POLL_INTERVAL);
     }
@@ -349,7 +371,8 @@ public record VolumeMigrator(Environment environment, ChangeAuthor author, TimeS
         context -> {
           var changes = context.state().changes().guardedBy(guards);
           return work.with(
-              new MigrationRun(endpoints.migration(), context, endpoints.target(), changes, author));
+              new MigrationRun(
+                  endpoints.migration(), context, endpoints.target(), changes, author));
         });
   }
 }

@@ -19,7 +19,8 @@ public final class AgentProcess {
   /// @param file the configuration's main file
   /// @throws IOException if it does not start, with the reason
   /// @throws InterruptedException if the thread is interrupted
-  public static void run(Path file, Agent.Dependencies dependencies) throws IOException, InterruptedException {
+  public static void run(Path file, Agent.Dependencies dependencies)
+      throws IOException, InterruptedException {
     run(file, dependencies, SignalHandlers::on, SystemdNotifier.ofProcess());
   }
 
@@ -28,7 +29,10 @@ public final class AgentProcess {
   /// @throws IOException if it cannot start
   /// @throws InterruptedException if the thread is interrupted
   public static void run(
-      Path file, Agent.Dependencies dependencies, BiConsumer<String, Runnable> signals, SystemdNotifier supervisor)
+      Path file,
+      Agent.Dependencies dependencies,
+      BiConsumer<String, Runnable> signals,
+      SystemdNotifier supervisor)
       throws IOException, InterruptedException {
     var ended = new CountDownLatch(1);
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill

@@ -72,7 +72,8 @@ public final class ClockJumpDetector {
   /// Opens a detector that resumes from the stored state.
   ///
   /// @throws StateException if a newer program wrote the state file
-  public static ClockJumpDetector open(TimeSource time, StateDatabase database) throws StateException {
+  public static ClockJumpDetector open(TimeSource time, StateDatabase database)
+      throws StateException {
     database.migrate("clock", SCRIPTS);
     var detector = new ClockJumpDetector(time, known -> write(database, known));
     database

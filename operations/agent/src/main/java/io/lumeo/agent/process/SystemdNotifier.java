@@ -1,8 +1,8 @@
 package io.lumeo.agent.process;
 
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.LocalCommandRunner;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +23,8 @@ public final class SystemdNotifier {
   private final Optional<String> socket;
   private final Optional<Duration> watchdogTimeout;
 
-  private SystemdNotifier(CommandRunner commands, Optional<String> socket, Optional<Duration> watchdogTimeout) {
+  private SystemdNotifier(
+      CommandRunner commands, Optional<String> socket, Optional<Duration> watchdogTimeout) {
     this.commands = commands;
     this.socket = socket;
     this.watchdogTimeout = watchdogTimeout;
@@ -42,7 +43,8 @@ public final class SystemdNotifier {
   /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
   ///
   /// @param commands run programs on this host, as children of this process
-  public static SystemdNotifier of(Function<String, Optional<String>> environment, CommandRunner commands) {
+  public static SystemdNotifier of(
+      Function<String, Optional<String>> environment, CommandRunner commands) {
     var self = Long.toString(ProcessHandle.current().pid());
     var isMeant = environment.apply("WATCHDOG_PID").map(self::equals).orElse(true);
     return new SystemdNotifier(

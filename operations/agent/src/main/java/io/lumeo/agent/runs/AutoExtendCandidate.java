@@ -2,16 +2,16 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthInputs;
 import io.lumeo.policies.GrowthPolicy;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -115,7 +115,8 @@ public record AutoExtendCandidate(
   }
 
   /// Returns a copy with the time of the last extension and the spare devices.
-  AutoExtendCandidate withHistoryAndSpares(@Nullable Instant lastGrownAt, List<GrowthInputs.SpareDevice> spares) {
+  AutoExtendCandidate withHistoryAndSpares(
+      @Nullable Instant lastGrownAt, List<GrowthInputs.SpareDevice> spares) {
     var headroom = facts.backingSpace();
     var wider =
         new GrowthInputs.BackingSpace(
@@ -125,10 +126,12 @@ public record AutoExtendCandidate(
             headroom.copies(),
             headroom.spareMetadataBytes(),
             spares);
-    return new AutoExtendCandidate(settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
+    return new AutoExtendCandidate(
+        settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
   }
 
-  private GrowthInputs with(SpaceUsage usage, GrowthInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
+  private GrowthInputs with(
+      SpaceUsage usage, GrowthInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
     return new GrowthInputs(
         facts.target(),
         facts.name(),
@@ -185,15 +188,20 @@ public record AutoExtendCandidate(
           : Stream.of(data, item(settings, pool, GrowthTarget.POOL_METADATA, metadata));
     }
 
-    private AutoExtendCandidate item(GrowthSettings settings, Pool pool, GrowthTarget target, SpaceUsage usage) {
+    private AutoExtendCandidate item(
+        GrowthSettings settings, Pool pool, GrowthTarget target, SpaceUsage usage) {
       var group = inventory.rootPool(pool);
       var isData = target == GrowthTarget.POOL_DATA;
       // The spare for repairs is as large as the metadata.
       var inGroup =
-          isData ? headroom(group, pool.layout(), 0) : headroom(group, RaidLayout.LINEAR, usage.sizeBytes());
+          isData
+              ? headroom(group, pool.layout(), 0)
+              : headroom(group, RaidLayout.LINEAR, usage.sizeBytes());
       return new AutoExtendCandidate(
           settings,
-          isData ? AutoExtendCandidate.rule(settings, group.data().sizeBytes()) : metadataRule(settings),
+          isData
+              ? AutoExtendCandidate.rule(settings, group.data().sizeBytes())
+              : metadataRule(settings),
           pool.uuid(),
           group.uuid(),
           new GrowthInputs(
@@ -218,7 +226,10 @@ public record AutoExtendCandidate(
       var settings =
           first(
               name,
-              target -> isStore ? target instanceof GrowthSettings.SnapshotStoreTarget : isFor(target, volume));
+              target ->
+                  isStore
+                      ? target instanceof GrowthSettings.SnapshotStoreTarget
+                      : isFor(target, volume));
       var fileSystem = volume.fileSystem();
       var usage = isStore ? volume.data() : fileSystem == null ? null : fileSystem.usage();
       var pool = inventory.pool(volume.pool()).orElse(null);
@@ -272,7 +283,8 @@ public record AutoExtendCandidate(
     }
 
     /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
-    private static GrowthInputs.BackingSpace headroom(Pool group, RaidLayout layout, long spareMetadataBytes) {
+    private static GrowthInputs.BackingSpace headroom(
+        Pool group, RaidLayout layout, long spareMetadataBytes) {
       return new GrowthInputs.BackingSpace(
           group.data().sizeBytes(),
           group.data().freeBytes(),

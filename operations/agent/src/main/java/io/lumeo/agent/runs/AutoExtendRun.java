@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
+import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
 import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
 import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
 import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
-import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
@@ -108,7 +108,8 @@ public final class AutoExtendRun {
     return AutoExtendCandidate.of(context.name(), inventory, rules, context.forecasts());
   }
 
-  private void run(AutoExtendCandidate item, Inventory inventory) throws IOException, InterruptedException {
+  private void run(AutoExtendCandidate item, Inventory inventory)
+      throws IOException, InterruptedException {
     var polled = item.decide(now);
     if (polled instanceof GrowthDecision.NoAction || polled instanceof GrowthDecision.Delegated) {
       execute(item, polled);
@@ -227,7 +228,8 @@ public final class AutoExtendRun {
   }
 
   /// Gives the group its spare devices, and decides again with what the host has then.
-  private void addDevices(AutoExtendCandidate item, GrowthDecision.AddDevices add) throws IOException {
+  private void addDevices(AutoExtendCandidate item, GrowthDecision.AddDevices add)
+      throws IOException {
     if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
         || context.isDry()) {
       return;
@@ -242,7 +244,8 @@ public final class AutoExtendRun {
     }
   }
 
-  private void blocked(AutoExtendCandidate item, GrowthDecision.Blocked blocked) throws IOException {
+  private void blocked(AutoExtendCandidate item, GrowthDecision.Blocked blocked)
+      throws IOException {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
     var help = blocked.suggestions();
     var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
@@ -258,7 +261,8 @@ public final class AutoExtendRun {
   }
 
   /// Configures the system's own extension, then only monitors it.
-  private void delegated(AutoExtendCandidate item, GrowthDecision.Delegated delegated) throws IOException {
+  private void delegated(AutoExtendCandidate item, GrowthDecision.Delegated delegated)
+      throws IOException {
     // The system extends it now, so Lumeo's earlier failure no longer matters.
     context.resolve(EXTENSION_FAILED, item.name());
     context.resolve(GROUP_CANNOT_EXTEND, item.name());
@@ -277,12 +281,17 @@ public final class AutoExtendRun {
     if (configured.wasAcquiredAt(item.uuid(), now)) {
       return; // what is known of its pool is from before it was told
     }
-    context.report(POOL_NOT_MONITORED, item.name(), describeProblems(delegated, delegated.warnings()));
-    context.report(AUTO_EXTEND_BEYOND_LIMIT, item.name(), describeProblems(delegated, delegated.exceededLimits()));
+    context.report(
+        POOL_NOT_MONITORED, item.name(), describeProblems(delegated, delegated.warnings()));
+    context.report(
+        AUTO_EXTEND_BEYOND_LIMIT,
+        item.name(),
+        describeProblems(delegated, delegated.exceededLimits()));
     var wrong =
         describeProblems(
             delegated,
-            Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream()).toList());
+            Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream())
+                .toList());
     if (wrong == null) {
       recorded.reset(item.name());
     } else {
@@ -290,7 +299,8 @@ public final class AutoExtendRun {
     }
   }
 
-  private void configureAutoExtend(AutoExtendCandidate item, GrowthDecision.Delegated delegated, Pool.AutoExtendRule rule)
+  private void configureAutoExtend(
+      AutoExtendCandidate item, GrowthDecision.Delegated delegated, Pool.AutoExtendRule rule)
       throws IOException {
     var reason =
         "delegated to the storage system, which extends it by %d %% when it is %d %% full"
@@ -300,11 +310,13 @@ public final class AutoExtendRun {
       context.resolve(POOL_NOT_MONITORED, item.name());
     } else {
       configured.reset(item.uuid()); // it is told again after the backoff
-      context.report(POOL_NOT_MONITORED, item.name(), describeProblems(delegated, List.of(result.message())));
+      context.report(
+          POOL_NOT_MONITORED, item.name(), describeProblems(delegated, List.of(result.message())));
     }
   }
 
-  private static @Nullable String describeProblems(GrowthDecision.Delegated delegated, List<String> wrong) {
+  private static @Nullable String describeProblems(
+      GrowthDecision.Delegated delegated, List<String> wrong) {
     return wrong.isEmpty()
         ? null
         : "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));

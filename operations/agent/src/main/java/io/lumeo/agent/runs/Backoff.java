@@ -30,7 +30,8 @@ final class Backoff {
     }
     var pause = MIN_DELAY.multipliedBy(1L << Math.min(failure.times() - 1, 6));
     var left =
-        (pause.compareTo(maxDelay) < 0 ? pause : maxDelay).minusNanos(time.nanos() - failure.nanos());
+        (pause.compareTo(maxDelay) < 0 ? pause : maxDelay)
+            .minusNanos(time.nanos() - failure.nanos());
     return left.isNegative() ? Duration.ZERO : left;
   }
 

@@ -25,8 +25,7 @@ final class ChecksumManifest {
       }
       var parts = LINE.matcher(line);
       if (!parts.matches()) {
-        throw new IllegalArgumentException(
-            "line %d is not in sha256sum format".formatted(number));
+        throw new IllegalArgumentException("line %d is not in sha256sum format".formatted(number));
       }
       var path = parts.group(1).isEmpty() ? parts.group(3) : unescaped(parts.group(3));
       checksums.put(path, parts.group(2));

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import java.time.Instant;
@@ -30,6 +30,8 @@ public record CopyStatus(
                 copies,
                 host,
                 begunAt,
-                runs.findHandledUpTo(task, host).filter(SnapshotReplicator::isReached).orElse(null)));
+                runs.findHandledUpTo(task, host)
+                    .filter(SnapshotReplicator::isReached)
+                    .orElse(null)));
   }
 }

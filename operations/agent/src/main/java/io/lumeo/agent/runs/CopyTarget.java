@@ -23,7 +23,8 @@ public record CopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
   /// @throws StorageSystemException if the host cannot be looked at, or has no such pool
-  public static CopyTarget on(ManagedHost host, Optional<String> pool) throws StorageSystemException {
+  public static CopyTarget on(ManagedHost host, Optional<String> pool)
+      throws StorageSystemException {
     return in(host, host.system().basicInventory(), pool);
   }
 

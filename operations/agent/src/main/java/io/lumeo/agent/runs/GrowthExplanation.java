@@ -24,7 +24,8 @@ public record GrowthExplanation(
     return switch (decision) {
       case GrowthDecision.Blocked blocked -> blocked.suggestions();
       case GrowthDecision.Delegated delegated ->
-          Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream()).toList();
+          Stream.concat(delegated.warnings().stream(), delegated.exceededLimits().stream())
+              .toList();
       case GrowthDecision.AddDevices add -> add.devices();
       case GrowthDecision.NoAction _, GrowthDecision.Grow _ -> List.of();
     };

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -30,7 +30,8 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
     }
   }
 
-  private static ManualPolicyRun runLocked(RunContext context, ResolvedPolicy policy, Inventory inventory)
+  private static ManualPolicyRun runLocked(
+      RunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     var task = RecurringTask.snapshot(policy.id());
     var volumes = policy.volumes(context.name(), inventory).stream().map(Volume::uuid).toList();
@@ -45,7 +46,8 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
         context.history().add(task, context.name(), began, created.endedAt(context.now()));
       }
     }
-    return new ManualPolicyRun(volumes.size(), created, new RetentionRun(context).runAfter(created, policy));
+    return new ManualPolicyRun(
+        volumes.size(), created, new RetentionRun(context).runAfter(created, policy));
   }
 
   /// All results, in order.

@@ -1,13 +1,13 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.policies.RetentionPlanner;
-import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlan.Verdict;
+import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotSelector;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,7 +35,8 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
       ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, CopyTarget there, Instant now) {
     var present = present(there);
     // A migration keeps few snapshots, and its first copy may outlast many.
-    var partiallyCopied = policy.settings().migration().isPresent() ? partiallyCopied(there) : Set.<String>of();
+    var partiallyCopied =
+        policy.settings().migration().isPresent() ? partiallyCopied(there) : Set.<String>of();
     var candidates = new HashMap<String, Volume>();
     var facts = new ArrayList<>(VolumeSelection.snapshots(there.inventory(), Set.of()));
     for (var snapshot : policySnapshots(policy, here)) {
@@ -72,7 +73,8 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   /// The UUIDs of the snapshots that have a partial copy.
   public static Set<String> partiallyCopied(CopyTarget there) {
     return there.inventory().volumes().stream()
-        .filter(copy -> copy.pool().equals(there.pool().uuid()) && VolumeTags.isIncompleteCopy(copy.tags()))
+        .filter(copy ->
+            copy.pool().equals(there.pool().uuid()) && VolumeTags.isIncompleteCopy(copy.tags()))
         .flatMap(copy -> VolumeTags.copySourceIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
@@ -103,7 +105,8 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   /// Holds and open handles of a snapshot do not apply to its copy.
   ///
   /// @param isWanted whether it is to be kept whatever its age
-  private static RetentionCandidate asCopy(RetentionCandidate snapshot, String id, boolean isWanted) {
+  private static RetentionCandidate asCopy(
+      RetentionCandidate snapshot, String id, boolean isWanted) {
     return new RetentionCandidate(
         snapshot.uuid(),
         snapshot.name(),

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;

@@ -6,9 +6,9 @@ import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.RetentionPlanner;
-import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlan;
+import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
 /// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
 /// explanations show the same plan.
 public final class RetentionRun {
-  private static final Set<RetentionCandidate.State> LOST = Set.of(RetentionCandidate.State.INVALID);
+  private static final Set<RetentionCandidate.State> LOST =
+      Set.of(RetentionCandidate.State.INVALID);
 
   private static final System.Logger LOG = System.getLogger(RetentionRun.class.getName());
 
@@ -74,7 +75,8 @@ public final class RetentionRun {
     return left;
   }
 
-  /// The ids of the removed policies that have [left snapshots][#orphanedSnapshots] on any of the systems.
+  /// The ids of the removed policies that have [left snapshots][#orphanedSnapshots] on any of the
+  /// systems.
   public static Set<String> formerPolicies(Collection<Inventory> systems, Set<String> known) {
     return systems.stream()
         .flatMap(inventory -> orphanedSnapshots(inventory, known).keySet().stream())
@@ -85,7 +87,8 @@ public final class RetentionRun {
   ///
   /// @param left of it, from [#orphanedSnapshots]
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport deleteOrphaned(Inventory inventory, List<RetentionCandidate> left) throws IOException {
+  public RunReport deleteOrphaned(Inventory inventory, List<RetentionCandidate> left)
+      throws IOException {
     var report = new RunReport();
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
@@ -111,18 +114,21 @@ public final class RetentionRun {
 
   /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
-  RunReport runAfter(RunReport created, ResolvedPolicy policy) throws StorageSystemException, IOException {
+  RunReport runAfter(RunReport created, ResolvedPolicy policy)
+      throws StorageSystemException, IOException {
     var now = context.now();
     var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
     for (var line : created.lines()) {
       if (line.result() instanceof ActionResult.DryRun(var plan)) {
         for (var change : snapshotsIn(plan.change())) {
-          snapshots.add(RetentionCandidate.planned(change.name(), change.volume(), now, policy.id()));
+          snapshots.add(
+              RetentionCandidate.planned(change.name(), change.volume(), now, policy.id()));
         }
       }
     }
-    var plan = RetentionPlanner.plan(snapshots, policy.retention(), now, context.clockMoved().get());
+    var plan =
+        RetentionPlanner.plan(snapshots, policy.retention(), now, context.clockMoved().get());
     var report = new RunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {

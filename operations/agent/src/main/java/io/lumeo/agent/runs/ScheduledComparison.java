@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.CopySettings;
@@ -31,7 +31,8 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
   ///
   /// @return when the next one is due, or now if this one ran: diverged copies must be replaced
   /// @throws IOException if it cannot be recorded
-  Instant runIfDue(SnapshotCopyRun copies, Inventory here, CopyTarget there, ProgressMonitor progress)
+  Instant runIfDue(
+      SnapshotCopyRun copies, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws IOException {
     var timetable = settings.comparison().orElse(null);
     if (timetable == null) {

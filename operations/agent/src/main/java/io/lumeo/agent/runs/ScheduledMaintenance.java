@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.configuration.settings.VerificationSettings;
@@ -93,7 +93,8 @@ public final class ScheduledMaintenance {
     }
     var due = context.beginDue(task, policy.actor(), settings.timetable().of(policy.id()));
     if (due.run().isPresent()) {
-      var deadline = new RunDeadline(context.state().time(), settings.deadline(), context.stopping());
+      var deadline =
+          new RunDeadline(context.state().time(), settings.deadline(), context.stopping());
       var report = new VerificationRun(context, deadline).run(policy, settings, volumes);
       // A verification cancelled by shutdown says nothing about any snapshot.
       var isCut = report.result() != RunRecord.Result.DONE && context.isStopping();
@@ -137,7 +138,8 @@ public final class ScheduledMaintenance {
     if (volumes.isEmpty()) {
       return Instant.MAX;
     }
-    var due = context.beginDue(RecurringTask.trim(name), "trim:" + name, settings.timetable().of(name));
+    var due =
+        context.beginDue(RecurringTask.trim(name), "trim:" + name, settings.timetable().of(name));
     if (due.run().isPresent()) {
       var trimmed = TrimRun.run(context, settings, volumes);
       context.end(due.run().get(), trimmed.report().result(), trimmed.detail());

@@ -2,19 +2,19 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.CopyResult;
-import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.CopyPreview;
-import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyComparer;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -60,13 +60,16 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       if (snapshot.pool().equals(to.pool().uuid())) {
         throw new Refused(
             ("%s is already in that pool, so a copy there would not protect it; choose"
-                + " another pool")
+                    + " another pool")
                 .formatted(name));
       }
       var all = SnapshotTags.withCreationTags(tags, called, true);
       all.add(VolumeTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
-          from, name, to, new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
+          from,
+          name,
+          to,
+          new SnapshotCopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
     }
 
     private static String volumeOf(Inventory inventory, Volume snapshot) {
@@ -113,7 +116,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     }
     return proposal
             .base()
-            .map(base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
+            .map(
+                base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
             .orElse("transfer %s, a full copy".formatted(bytes))
         + (proposal.resumable().isPresent() ? ", minus the data already transferred" : "");
   }
@@ -128,7 +132,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
             ? "unchanged: already %s".formatted(place)
             : copied
                 .base()
-                .map(base -> "%s: %s transferred, incremental from %s".formatted(place, bytes, base))
+                .map(
+                    base -> "%s: %s transferred, incremental from %s".formatted(place, bytes, base))
                 .orElse("%s: %s transferred, a full copy".formatted(place, bytes));
     return outcome + suffix(copied.warnings());
   }
@@ -149,9 +154,11 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
 
   /// Copies a snapshot, or resumes its copy.
   ///
-  /// @throws StorageSystemException if it cannot be, with what to do; the next attempt goes on from there
+  /// @throws StorageSystemException if it cannot be, with what to do; the next attempt goes on from
+  ///   there
   /// @throws IOException if it cannot be recorded
-  public CopyResult copy(Job job, ProgressMonitor progress) throws StorageSystemException, IOException {
+  public CopyResult copy(Job job, ProgressMonitor progress)
+      throws StorageSystemException, IOException {
     return recorded(
         job.from(),
         job.request().snapshot(),
@@ -163,7 +170,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         copied -> "%s %s".formatted(job.name(), summarize(job, copied)));
   }
 
-  /// Compares the copies of a volume's snapshots with their sources in full; see [SnapshotCopyComparer].
+  /// Compares the copies of a volume's snapshots with their sources in full; see
+  /// [SnapshotCopyComparer].
   ///
   /// @param named the volume, or a snapshot that must be among those compared
   /// @param name what messages call it
@@ -171,7 +179,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @throws StorageSystemException.Damaged if a copy differs
   /// @throws StorageSystemException.NotFound if there is nothing to compare
   /// @throws IOException if it cannot be recorded
-  public String compare(ManagedHost from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
+  public String compare(
+      ManagedHost from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     checkReadable(from);
     checkReadable(to.host());
@@ -283,7 +292,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     if (host.throughHelper()) {
       throw new Refused(
           ("cannot read the volumes of %s: this process is not root, and the root helper"
-              + " does not expose volume contents; run it as root, or connect by ssh")
+                  + " does not expose volume contents; run it as root, or connect by ssh")
               .formatted(host.name()));
     }
   }

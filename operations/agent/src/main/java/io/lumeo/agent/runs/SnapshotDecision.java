@@ -4,18 +4,18 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.MinFreeSpaceRule;
-import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.PolicyRunKey;
-import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.policies.RetentionCandidate;
-import io.lumeo.policies.SnapshotTags;
+import io.lumeo.policies.RetentionPlanner;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.policies.SnapshotStoreSize;
-import io.lumeo.storage.StorageCapability;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -94,7 +94,7 @@ sealed interface SnapshotDecision {
             thin
                 ? new Refused(
                     ("%s is thin, and a classic snapshot would slow every write; configure"
-                        + " the policy for thin snapshots")
+                            + " the policy for thin snapshots")
                         .formatted(volume.name()))
                 : classic(pool.get(), promisedBytes);
       };
@@ -141,7 +141,8 @@ sealed interface SnapshotDecision {
       }
       var data = group.data();
       var usage =
-          new SpaceUsage(data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
+          new SpaceUsage(
+              data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
       var minimum = minimumFree(usage);
       if (!(minimum instanceof AdmissionDecision.Admitted)) {
         return notNow(minimum);
@@ -191,7 +192,8 @@ sealed interface SnapshotDecision {
         case AdmissionDecision.Admitted() -> throw new AssertionError("admitted");
         case AdmissionDecision.Refused(var reason, var help) ->
             new Refused(help.isEmpty() ? reason : reason + "; " + String.join(", or ", help));
-        case AdmissionDecision.DeleteFirst(var snapshot, var reason) -> new DeleteFirst(snapshot, reason);
+        case AdmissionDecision.DeleteFirst(var snapshot, var reason) ->
+            new DeleteFirst(snapshot, reason);
       };
     }
 
@@ -204,7 +206,12 @@ sealed interface SnapshotDecision {
       var rate = store.isEmpty() && changed.isPresent() ? Long.valueOf(changed.getAsLong()) : null;
       var size =
           SnapshotStoreSize.of(
-              volume.sizeBytes(), rate, life, SAFETY_PERCENT, store.orElse(DEFAULT_STORE), unitBytes);
+              volume.sizeBytes(),
+              rate,
+              life,
+              SAFETY_PERCENT,
+              store.orElse(DEFAULT_STORE),
+              unitBytes);
       var sizing =
           store.isEmpty()
               ? size
@@ -212,7 +219,8 @@ sealed interface SnapshotDecision {
       return settings().storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
     }
 
-    private SnapshotStoreSize atMost(SnapshotStoreSize sizing, SizeOrPercent maximum, long unitBytes) {
+    private SnapshotStoreSize atMost(
+        SnapshotStoreSize sizing, SizeOrPercent maximum, long unitBytes) {
       var most = Math.max(unitBytes, maximum.toBytes(volume.sizeBytes()) / unitBytes * unitBytes);
       return sizing.bytes() <= most
           ? sizing

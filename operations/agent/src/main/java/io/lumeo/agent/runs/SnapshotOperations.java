@@ -2,9 +2,9 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
@@ -48,7 +48,10 @@ public record SnapshotOperations(
         host.system(),
         intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
         new Change.RollBack(
-            volume.uuid(), snapshot.uuid(), keepSnapshot, inventory.safetySnapshotName(volume, now)),
+            volume.uuid(),
+            snapshot.uuid(),
+            keepSnapshot,
+            inventory.safetySnapshotName(volume, now)),
         "roll back %s to %s".formatted(volume.name(), snapshot.name()),
         progress);
   }
@@ -56,8 +59,8 @@ public record SnapshotOperations(
   /// Makes a new volume of a snapshot.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult createClone(ManagedHost host, Volume snapshot, String name, ProgressMonitor progress)
-      throws IOException {
+  public ActionResult createClone(
+      ManagedHost host, Volume snapshot, String name, ProgressMonitor progress) throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
     var intent = intent(host, "snapshot.clone", List.of(snapshot.uuid()));
@@ -71,11 +74,16 @@ public record SnapshotOperations(
   /// @throws StorageSystemException if the snapshot cannot be looked into
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public InspectionReport restoreFiles(
-      ManagedHost host, Volume snapshot, List<String> files, Path directory, ProgressMonitor progress)
+      ManagedHost host,
+      Volume snapshot,
+      List<String> files,
+      Path directory,
+      ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
         new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
-    var description = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
+    var description =
+        "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
     return copyOut(host, request, description, progress);
   }
 

@@ -1,13 +1,13 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.PlanRecovery;
-import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.process.WatchdogHeartbeat;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -104,7 +104,10 @@ public final class SnapshotReplicator {
         }
       }
     }
-    context.state().problems().clearMissing(context.name(), Set.of(ProblemCode.COPY_FAILED), wanted);
+    context
+        .state()
+        .problems()
+        .clearMissing(context.name(), Set.of(ProblemCode.COPY_FAILED), wanted);
     return next;
   }
 
@@ -161,7 +164,12 @@ public final class SnapshotReplicator {
     context
         .state()
         .changes()
-        .attempt(from.system(), intent, new Change.Purge(partial.uuid()), message, ProgressMonitor.none());
+        .attempt(
+            from.system(),
+            intent,
+            new Change.Purge(partial.uuid()),
+            message,
+            ProgressMonitor.none());
   }
 
   // --- what is missing
@@ -193,7 +201,8 @@ public final class SnapshotReplicator {
         return Instant.MAX;
       }
       if (context.history().firstSeen(RecurringTask.copy(copies.id()), context.name()).isEmpty()) {
-        recordProgress(Optional.empty()); // otherwise a host that is never reached would raise no alert
+        recordProgress(
+            Optional.empty()); // otherwise a host that is never reached would raise no alert
       }
       var pause = attempts.pause(DESTINATION);
       if (!pause.isPositive()) {
@@ -248,7 +257,11 @@ public final class SnapshotReplicator {
               .state()
               .changes()
               .attempt(
-                  target.system(), intent, new Change.Delete(copy.uuid()), reason, ProgressMonitor.none());
+                  target.system(),
+                  intent,
+                  new Change.Delete(copy.uuid()),
+                  reason,
+                  ProgressMonitor.none());
         }
       }
     }
@@ -257,8 +270,7 @@ public final class SnapshotReplicator {
       var target =
           hosts
               .apply(settings.to())
-              .orElseThrow(
-                  () -> new Unreachable("%s is not managed yet".formatted(settings.to())));
+              .orElseThrow(() -> new Unreachable("%s is not managed yet".formatted(settings.to())));
       return CopyTarget.on(target, settings.pool());
     }
 

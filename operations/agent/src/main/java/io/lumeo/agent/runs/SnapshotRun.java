@@ -7,8 +7,8 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
@@ -36,7 +36,8 @@ final class SnapshotRun {
   /// A snapshot that is to be made.
   ///
   /// @param name of its volume, for people
-  private record PlannedSnapshot(String name, Volume volume, Change.CreateSnapshot change, String reason) {
+  private record PlannedSnapshot(
+      String name, Volume volume, Change.CreateSnapshot change, String reason) {
     /// What it takes of the pool at once.
     long storeBytes() {
       return change.store() instanceof Change.StoreSize.Bytes(var bytes) ? bytes : 0;
@@ -174,7 +175,8 @@ final class SnapshotRun {
     return wanted.size() > 1
         && wanted.stream()
             .map(one -> inventory.pool(one.volume.pool()))
-            .allMatch(pool -> pool.filter(it -> it.supports(StorageCapability.CROSS_POOL_SNAPSHOTS)).isPresent());
+            .allMatch(pool ->
+                pool.filter(it -> it.supports(StorageCapability.CROSS_POOL_SNAPSHOTS)).isPresent());
   }
 
   private void create(boolean isAtomic) throws IOException {
@@ -204,7 +206,8 @@ final class SnapshotRun {
       var change = together ? inGroup(one.change) : one.change;
       var result = context.attempt(intent("snapshot.create", one.volume), change, one.reason);
       report.add(one.name, result);
-      if (result.isSuccess() || (result instanceof ActionResult.Failed failed && failed.uncertain())) {
+      if (result.isSuccess()
+          || (result instanceof ActionResult.Failed failed && failed.uncertain())) {
         ownNames.add(change.name());
       }
       if (together && !result.isSuccess()) {
@@ -232,8 +235,7 @@ final class SnapshotRun {
       var own = existing(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
       deleteAll(own, inventory, "its group is not complete: " + reason);
     } catch (StorageSystemException failure) {
-      var message =
-          "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
+      var message = "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
       report.add("group", new ActionResult.Failed(message, true));
     }
   }

@@ -4,9 +4,9 @@ import static io.lumeo.problem.ProblemCode.SNAPSHOT_CLEAN_UP_FAILED;
 import static io.lumeo.problem.ProblemCode.SNAPSHOT_RUN_FAILED;
 
 import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
@@ -97,7 +97,8 @@ public final class SnapshotScheduler {
     context
         .state()
         .problems()
-        .clearMissing(context.name(), Set.of(SNAPSHOT_RUN_FAILED, SNAPSHOT_CLEAN_UP_FAILED), objects);
+        .clearMissing(
+            context.name(), Set.of(SNAPSHOT_RUN_FAILED, SNAPSHOT_CLEAN_UP_FAILED), objects);
   }
 
   /// Purging is irreversible, so it needs a trusted clock.
@@ -107,7 +108,8 @@ public final class SnapshotScheduler {
       return;
     }
     var now = context.now();
-    var isIdle = TrashPurger.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
+    var isIdle =
+        TrashPurger.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
     var inventory = isIdle ? seen : context.system().basicInventory();
     reportUnpurged(trash.run(inventory, now), inventory, policies);
   }

@@ -78,15 +78,15 @@ final class SpareDeviceSelector {
           ? Optional.of("spare %s is already in the volume group".formatted(device))
           : Optional.empty();
     } catch (StorageSystemException.Refused | StorageSystemException.NotFound refusal) {
-      return Optional.of(
-          "cannot use spare %s: %s".formatted(device, refusal.getMessage()));
+      return Optional.of("cannot use spare %s: %s".formatted(device, refusal.getMessage()));
     } catch (StorageSystemException unanswered) {
       // It may work when the device is added; if not, the failure is reported then.
       return Optional.empty();
     }
   }
 
-  private static GrowthDecision withRejections(Collection<String> refused, GrowthDecision decision) {
+  private static GrowthDecision withRejections(
+      Collection<String> refused, GrowthDecision decision) {
     if (refused.isEmpty()) {
       return decision;
     }

@@ -6,8 +6,8 @@ import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -69,7 +69,8 @@ public final class TrashPurger {
             isOfPolicy(volume, context.configuration().trash(), now)
                 && !VolumeTags.isHeld(volume.tags())
                 && isNearlyFull(inventory, volume))
-        .sorted(Comparator.comparing(volume -> VolumeTags.trashedUntilIn(volume.tags()).orElseThrow()))
+        .sorted(
+            Comparator.comparing(volume -> VolumeTags.trashedUntilIn(volume.tags()).orElseThrow()))
         .toList();
   }
 
@@ -113,7 +114,9 @@ public final class TrashPurger {
       }
     }
     var seen =
-        expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : context.system().basicInventory();
+        expired.isEmpty() || purgeableEarly.isEmpty()
+            ? inventory
+            : context.system().basicInventory();
     for (var volume : purgeableEarly) {
       // It may have been restored while earlier volumes were purged.
       var current =
@@ -144,9 +147,7 @@ public final class TrashPurger {
     if (known != null && known.isRecent(now)) {
       return known.result();
     }
-    var reason =
-        "purging %s early because its pool is nearly full"
-            .formatted(volume.name());
+    var reason = "purging %s early because its pool is nearly full".formatted(volume.name());
     return attempt(volume, new Change.Delete(volume.uuid(), true), reason, now);
   }
 

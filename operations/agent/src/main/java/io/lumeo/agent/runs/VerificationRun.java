@@ -130,7 +130,10 @@ public final class VerificationRun {
               false,
               failure instanceof StorageSystemException known ? known : null);
     } catch (InterruptedException stopped) {
-      context.state().recorder().endRead(pending, AuditResult.FAILED, name + ": it was interrupted");
+      context
+          .state()
+          .recorder()
+          .endRead(pending, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
     } finally {
       context.inspected().remove(uuid);
@@ -141,8 +144,7 @@ public final class VerificationRun {
       result =
           new ActionResult.Failed(
               new StorageSystemException.Cancelled(
-                  "the verification of %s was interrupted; run it again"
-                      .formatted(name)));
+                  "the verification of %s was interrupted; run it again".formatted(name)));
     }
     context.state().recorder().endRead(pending, result.auditResult(), result.message());
     return result;
@@ -158,7 +160,8 @@ public final class VerificationRun {
         checksums = ChecksumManifest.read(copiedOut(uuid, manifest.get()));
       } catch (StorageSystemException.Unsupported unsupported) {
         checks.add(
-            new CheckOutcome("read the manifest", Verdict.NOT_VERIFIABLE, unsupported.getMessage()));
+            new CheckOutcome(
+                "read the manifest", Verdict.NOT_VERIFIABLE, unsupported.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
             new StorageSystemException.Damaged(
@@ -262,7 +265,8 @@ public final class VerificationRun {
   }
 
   /// Reads a file of the snapshot through a temporary directory on the host.
-  private String copiedOut(String uuid, Path file) throws StorageSystemException, InterruptedException {
+  private String copiedOut(String uuid, Path file)
+      throws StorageSystemException, InterruptedException {
     var directory = execute(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.

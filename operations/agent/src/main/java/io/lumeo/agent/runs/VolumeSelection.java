@@ -33,7 +33,10 @@ public final class VolumeSelection {
   /// The volumes that match any of `selectors` and none of `except`, by name. Snapshots and Lumeo's
   /// temporary volumes are left out.
   public static List<Volume> selected(
-      String host, Inventory inventory, List<VolumeSelector> selectors, List<VolumeSelector> except) {
+      String host,
+      Inventory inventory,
+      List<VolumeSelector> selectors,
+      List<VolumeSelector> except) {
     return inventory.volumes().stream()
         .filter(VolumeSelection::isUserVolume)
         .filter(volume ->

@@ -1,23 +1,23 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.ChangeRateStore;
-import io.lumeo.agent.forecast.SizeIncreaseDetector;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.GrowthForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
+import io.lumeo.agent.forecast.SizeIncreaseDetector;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.alerts.Alert;
-import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.AlertDetails;
-import io.lumeo.alerts.Silence;
+import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.alerts.metrics.MetricsPage;
@@ -74,7 +74,8 @@ public final class AgentMonitoring implements MonitoringListener {
   /// @param programs runs the programs of command channels
   /// @param zone whose hours people work by
   /// @param version of this program
-  record Environment(DiskCounterSource disks, CommandRunner programs, ZoneId zone, String version) {}
+  record Environment(
+      DiskCounterSource disks, CommandRunner programs, ZoneId zone, String version) {}
 
   AgentMonitoring(AgentState state, Environment environment) throws IOException {
     var database = state.database();
@@ -92,13 +93,16 @@ public final class AgentMonitoring implements MonitoringListener {
     var rules = new PolicyChangeDetector(database);
     forecasts =
         new ForecastJob(monitors, samples, state.audit()::find, changes, rules, configuration);
-    growthForecasts = new GrowthForecasts(monitors::status, forecasts::forecast, changes, state.time());
+    growthForecasts =
+        new GrowthForecasts(monitors::status, forecasts::forecast, changes, state.time());
     var baselines = new IopsBaselineJob(monitors, samples, environment.zone());
     alerting =
-        new AlertEngine(database, AlertEvaluationJob.setup(configuration.get(), List.of()), channels, log);
+        new AlertEngine(
+            database, AlertEvaluationJob.setup(configuration.get(), List.of()), channels, log);
     checks = new HealthCheckJob(monitors, configuration);
     var inputs =
-        new AlertEvaluationJob.Inputs(monitors, forecasts, checks, baselines, environment.version());
+        new AlertEvaluationJob.Inputs(
+            monitors, forecasts, checks, baselines, environment.version());
     alerts = new AlertEvaluationJob(state, inputs, alerting, page);
     var sources =
         new ReportBuilder.Sources(
@@ -110,7 +114,8 @@ public final class AgentMonitoring implements MonitoringListener {
             monitors::status,
             forecasts::forecast,
             baselines::usual);
-    reports = new ReportScheduler(sources, ReportStore.open(database), channels, log, configuration);
+    reports =
+        new ReportScheduler(sources, ReportStore.open(database), channels, log, configuration);
     metrics = new MetricsJob(page, state.time(), configuration);
     jobs =
         List.of(
@@ -240,7 +245,8 @@ public final class AgentMonitoring implements MonitoringListener {
     if (inventory.isEmpty() || outlook.isEmpty()) {
       return List.of();
     }
-    var rules = AlertSettingsResolver.settings(configuration.get(), List.of(inventory.get())).rules();
+    var rules =
+        AlertSettingsResolver.settings(configuration.get(), List.of(inventory.get())).rules();
     return UsageForecast.of(inventory.get(), outlook.get(), rules);
   }
 

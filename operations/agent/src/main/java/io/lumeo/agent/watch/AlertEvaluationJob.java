@@ -10,8 +10,8 @@ import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.metrics.Metric;
-import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.configuration.Configuration;
@@ -72,7 +72,9 @@ final class AlertEvaluationJob implements PeriodicJob {
       policy.ping().ifPresent(address -> pings.put(policy.id(), address));
     }
     return new AlertEngine.Config(
-        AlertSettingsResolver.settings(configuration, inventories), configuration.channels(), pings);
+        AlertSettingsResolver.settings(configuration, inventories),
+        configuration.channels(),
+        pings);
   }
 
   /// Verifies the audit log's hash chain, and settles the changes that it shows were cut short.
@@ -115,7 +117,8 @@ final class AlertEvaluationJob implements PeriodicJob {
       alerting.reconfigure(setup(current, HostStatus.inventories(inputs.monitors().status())));
       var observations = observations(current, now);
       page.update(observations, now);
-      alerting.evaluate(Stream.concat(observations.stream(), news.stream()).toList(), this::advisor);
+      alerting.evaluate(
+          Stream.concat(observations.stream(), news.stream()).toList(), this::advisor);
       return current;
     } finally {
       evaluating.unlock();

@@ -1,9 +1,9 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.runs.VolumeSelection;
-import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertRule.Step;
+import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
@@ -58,11 +58,14 @@ final class AlertSettingsResolver {
               .findFirst());
     }
 
-    private static Limits of(MonitorSettings settings, Optional<MonitorSettings.VolumeThresholds> own) {
+    private static Limits of(
+        MonitorSettings settings, Optional<MonitorSettings.VolumeThresholds> own) {
       return new Limits(
-          own.flatMap(MonitorSettings.VolumeThresholds::iopsDropPercent).orElse(settings.iopsDropPercent())
+          own.flatMap(MonitorSettings.VolumeThresholds::iopsDropPercent)
+                  .orElse(settings.iopsDropPercent())
               / 100.0,
-          seconds(own.flatMap(MonitorSettings.VolumeThresholds::latency).orElse(settings.latency())));
+          seconds(
+              own.flatMap(MonitorSettings.VolumeThresholds::latency).orElse(settings.latency())));
     }
   }
 

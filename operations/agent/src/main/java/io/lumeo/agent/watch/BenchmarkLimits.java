@@ -1,13 +1,13 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.MetricUnit;
-import io.lumeo.forecasts.SampleAggregate;
 import io.lumeo.forecasts.Forecaster;
-import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.SampleAggregate;
 import io.lumeo.forecasts.SampleResolution;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.state.StateDatabase;
@@ -67,7 +67,7 @@ record BenchmarkLimits(List<TuningResult> results) {
       if (with > 0) {
         notes.add(
             ("%s has %d classic %s: random first writes run at %s of the rate without"
-                + " snapshots, as measured on this machine; delete unneeded snapshots.")
+                    + " snapshots, as measured on this machine; delete unneeded snapshots.")
                 .formatted(
                     inventory.nameOf(volume),
                     classic,

@@ -1,9 +1,9 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.channel.ProgramRunner;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -14,7 +14,8 @@ record ChannelProgramRunner(CommandRunner commands) implements ProgramRunner {
   private static final int OUTPUT_LIMIT_BYTES = 64 << 10;
 
   @Override
-  public ExitResult run(List<String> arguments, byte[] input, Duration deadline) throws IOException {
+  public ExitResult run(List<String> arguments, byte[] input, Duration deadline)
+      throws IOException {
     try {
       var result =
           commands.run(

@@ -17,7 +17,8 @@ public interface DiskCounterSource {
   ///
   /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
   /// @throws StorageSystemException if the host does not say
-  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt) throws StorageSystemException;
+  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt)
+      throws StorageSystemException;
 
   /// The commands that reading them runs on the host.
   ///

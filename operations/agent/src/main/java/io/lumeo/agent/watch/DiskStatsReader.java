@@ -2,9 +2,9 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandRunner;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskCounters.DeviceEntry;
 import io.lumeo.storage.StorageSystemException;
@@ -32,7 +32,8 @@ final class DiskStatsReader implements DiskCounterSource {
   private record Devices(Instant inventoryAt, Set<String> numbers, Map<String, String> volumes) {}
 
   @Override
-  public Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt) throws StorageSystemException {
+  public Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt)
+      throws StorageSystemException {
     var devices = host.blockDevices();
     return devices.isEmpty() ? Map.of() : ofVolumes(host, devices.get().reader(), inventoryAt);
   }
@@ -40,12 +41,14 @@ final class DiskStatsReader implements DiskCounterSource {
   @Override
   public List<HostCommand> commands(ManagedHost host, boolean isFullInventory) {
     return host.blockDevices()
-        .map(devices -> isFullInventory ? List.of(STATISTICS, devices.command()) : List.of(STATISTICS))
+        .map(devices ->
+            isFullInventory ? List.of(STATISTICS, devices.command()) : List.of(STATISTICS))
         .orElse(List.of());
   }
 
   private Map<String, DiskCounters> ofVolumes(
-      ManagedHost host, BlockDeviceMapping.Reader reader, Instant inventoryAt) throws StorageSystemException {
+      ManagedHost host, BlockDeviceMapping.Reader reader, Instant inventoryAt)
+      throws StorageSystemException {
     var lines = statistics(host.commands());
     var numbers = lines.stream().map(DeviceEntry::device).collect(Collectors.toSet());
     var devices = known.get(host.name());
@@ -65,7 +68,8 @@ final class DiskStatsReader implements DiskCounterSource {
     return counters;
   }
 
-  private static List<DeviceEntry> statistics(CommandRunner commands) throws StorageSystemException {
+  private static List<DeviceEntry> statistics(CommandRunner commands)
+      throws StorageSystemException {
     try {
       var result = commands.run(STATISTICS);
       if (!result.succeeded()) {

@@ -2,11 +2,11 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.MetricUnit;
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.ExhaustionForecast;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.ForecastResult;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.reports.PoolUsageTrend;
 import io.lumeo.reports.PoolUsageTrend.Band;
@@ -34,7 +34,8 @@ public final class GrowthReportBuilder {
   /// @param history of used bytes, oldest first
   /// @param outlook of the host, or null to show only the history
   /// @return nothing when nothing was ever measured
-  static Optional<PoolUsageTrend> of(Pool pool, List<TimeSeriesSample> history, @Nullable HostForecast outlook) {
+  static Optional<PoolUsageTrend> of(
+      Pool pool, List<TimeSeriesSample> history, @Nullable HostForecast outlook) {
     if (history.isEmpty()) {
       return Optional.empty();
     }
@@ -79,7 +80,8 @@ public final class GrowthReportBuilder {
     Instant early = first == null ? null : first.when().early();
     return first == null || early == null
         ? null
-        : new PoolUsageTrend.FullDateRange(early, first.when().likely(), first.when().late(), label(first.kind()));
+        : new PoolUsageTrend.FullDateRange(
+            early, first.when().likely(), first.when().late(), label(first.kind()));
   }
 
   static String label(CapacityKind resource) {

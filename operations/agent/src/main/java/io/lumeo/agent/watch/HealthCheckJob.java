@@ -76,7 +76,8 @@ final class HealthCheckJob implements PeriodicJob {
         check(host.lastPoll().host(), now);
       }
     }
-    return now.plus(Collections.min(List.of(RECHECK_INTERVAL, configuration.get().monitors().pollInterval())));
+    return now.plus(
+        Collections.min(List.of(RECHECK_INTERVAL, configuration.get().monitors().pollInterval())));
   }
 
   /// Checks a system that is cheap to ask at once, if its last poll shows another health.
@@ -141,7 +142,8 @@ final class HealthCheckJob implements PeriodicJob {
         checks.problems().stream()
             .filter(problem ->
                 !extended.contains(problem.subjectId())
-                    || !HealthChecker.isResolvedByAutoExtend(problem.code(), problem.severity() == Severity.INFO))
+                    || !HealthChecker.isResolvedByAutoExtend(
+                        problem.code(), problem.severity() == Severity.INFO))
             .toList();
     return StorageMetrics.ofChecks(new HealthCheckResult(inventory, uncured, checks.exemptions()));
   }

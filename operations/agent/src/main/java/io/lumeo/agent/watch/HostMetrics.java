@@ -110,9 +110,13 @@ final class HostMetrics {
     Predicate<MetricSample> isStep =
         any -> any.metric().equals(metric.id()) && any.subject().equals(group.uuid());
     var largest =
-        seen.stream().filter(isStep).mapToDouble(MetricSample::value).reduce(requiredBytes, Math::max);
+        seen.stream()
+            .filter(isStep)
+            .mapToDouble(MetricSample::value)
+            .reduce(requiredBytes, Math::max);
     seen.removeIf(isStep);
-    addSample(group.uuid(), metric, Map.of("host", inventory.system(), "vg", group.name()), largest);
+    addSample(
+        group.uuid(), metric, Map.of("host", inventory.system(), "vg", group.name()), largest);
   }
 
   /// How soon each thing is full at the rate of the last minutes: a pool by its data or its
@@ -123,8 +127,8 @@ final class HostMetrics {
         soonest.merge(
             key.uuid(), burn.toFull() == null ? NEVER : seconds(burn.toFull()), Math::min));
     fillings()
-        .forEach(
-            (uuid, it) -> addSample(uuid, it.burn(), it.labels(), soonest.getOrDefault(uuid, NEVER)));
+        .forEach((uuid, it) ->
+            addSample(uuid, it.burn(), it.labels(), soonest.getOrDefault(uuid, NEVER)));
   }
 
   /// The two metrics that say when something is full, and its labels.
@@ -151,7 +155,8 @@ final class HostMetrics {
 
   private Optional<FillMetrics> filling(Volume volume) {
     if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-      return volume.health().state() == HealthStatus.State.INVALID || VolumeTags.isInTrash(volume.tags())
+      return volume.health().state() == HealthStatus.State.INVALID
+              || VolumeTags.isInTrash(volume.tags())
           ? Optional.empty()
           : Optional.of(
               new FillMetrics(
@@ -182,7 +187,8 @@ final class HostMetrics {
     forecast.relief().forEach(this::relief);
   }
 
-  private void quantile(ExhaustionForecast date, FillMetrics filling, String quantile, @Nullable Instant at) {
+  private void quantile(
+      ExhaustionForecast date, FillMetrics filling, String quantile, @Nullable Instant at) {
     var labels = with(filling.labels(), "quantile", quantile);
     switch (date.kind()) {
       case DATA -> labels.put("resource", "data");

@@ -2,17 +2,17 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.ResourceUsage;
-import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskLoadSample;
-import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -97,7 +97,10 @@ final class HostMonitor {
         series.put(SeriesMetric.DATA_USED, SeriesMetric.DATA_SIZE, volume.data());
       }
       if (volume.fileSystem() != null) {
-        series.put(SeriesMetric.FILE_SYSTEM_USED, SeriesMetric.FILE_SYSTEM_SIZE, volume.fileSystem().usage());
+        series.put(
+            SeriesMetric.FILE_SYSTEM_USED,
+            SeriesMetric.FILE_SYSTEM_SIZE,
+            volume.fileSystem().usage());
       }
     }
     return values;

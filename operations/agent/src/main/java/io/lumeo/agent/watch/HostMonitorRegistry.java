@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollListener;
 import io.lumeo.agent.PollResult;
 import io.lumeo.configuration.Configuration;
@@ -33,7 +33,8 @@ public final class HostMonitorRegistry implements PollListener {
 
   @Override
   public void onPoll(PollResult result) {
-    var poll = hosts.computeIfAbsent(result.host().name(), any -> new HostMonitor(disks)).onPoll(result);
+    var poll =
+        hosts.computeIfAbsent(result.host().name(), any -> new HostMonitor(disks)).onPoll(result);
     if (!poll.values().isEmpty()) {
       samples.add(poll);
     }

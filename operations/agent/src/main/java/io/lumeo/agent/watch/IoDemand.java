@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.MetricUnit;
-import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.forecasts.ForecastResult;
+import io.lumeo.forecasts.LimitCrossingEstimate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -38,7 +38,8 @@ public record IoDemand(String uuid, String layout, double share, ForecastResult 
     var when =
         share >= 1 || likely == null
             ? ""
-            : ", and will likely reach the limit on " + likely.atOffset(ZoneOffset.UTC).toLocalDate();
+            : ", and will likely reach the limit on "
+                + likely.atOffset(ZoneOffset.UTC).toLocalDate();
     return "%s uses %s of the random IOPS that a %s volume can deliver on this machine%s"
         .formatted(name, MetricUnit.RATIO.format(share), layout, when);
   }

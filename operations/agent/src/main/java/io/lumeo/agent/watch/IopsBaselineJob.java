@@ -1,12 +1,12 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
-import io.lumeo.forecasts.WeeklyBaseline;
-import io.lumeo.forecasts.WeeklyBaseline.Expectation;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.WeeklyBaseline;
+import io.lumeo.forecasts.WeeklyBaseline.Expectation;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
@@ -83,8 +83,10 @@ final class IopsBaselineJob implements PeriodicJob {
       for (var uuid : some) {
         var iops =
             total(
-                histories.getOrDefault(new SeriesKey(system, uuid, SeriesMetric.READ_IOPS), List.of()),
-                histories.getOrDefault(new SeriesKey(system, uuid, SeriesMetric.WRITE_IOPS), List.of()));
+                histories.getOrDefault(
+                    new SeriesKey(system, uuid, SeriesMetric.READ_IOPS), List.of()),
+                histories.getOrDefault(
+                    new SeriesKey(system, uuid, SeriesMetric.WRITE_IOPS), List.of()));
         if (!iops.isEmpty()) {
           baselines.put(uuid, WeeklyBaseline.learn(iops, zone));
         }
@@ -94,7 +96,8 @@ final class IopsBaselineJob implements PeriodicJob {
   }
 
   /// Both are measured at the same moments.
-  private static List<TimeSeriesSample> total(List<TimeSeriesSample> reads, List<TimeSeriesSample> writes) {
+  private static List<TimeSeriesSample> total(
+      List<TimeSeriesSample> reads, List<TimeSeriesSample> writes) {
     var totals = new TreeMap<Instant, Double>();
     reads.forEach(sample -> totals.merge(sample.at(), sample.value(), Double::sum));
     writes.forEach(sample -> totals.merge(sample.at(), sample.value(), Double::sum));

@@ -2,15 +2,15 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
-import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
-import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,7 +39,8 @@ final class MetricsServer implements AutoCloseable {
 
   private MetricsServer(MetricsPage page, InstantSource clock) {
     metrics = ApiRoute.of("GET", "/metrics", "the metrics", _ -> render(page, clock)).permitAll();
-    var health = ApiRoute.of("GET", "/health", "liveness", _ -> ApiResponse.ok(Map.of("status", "ok")));
+    var health =
+        ApiRoute.of("GET", "/health", "liveness", _ -> ApiResponse.ok(Map.of("status", "ok")));
     router = new RequestRouter(List.of(metrics, health.permitAll()));
   }
 
@@ -77,7 +78,8 @@ final class MetricsServer implements AutoCloseable {
     }
     synchronized (this) { // one page is rendered at a time
       if (!scrapes.contains(exchange)) {
-        throw new HttpProblemException(ProblemCode.TOO_MANY, "a newer scrape has replaced this one");
+        throw new HttpProblemException(
+            ProblemCode.TOO_MANY, "a newer scrape has replaced this one");
       }
       return metrics.handle(call);
     }

@@ -4,32 +4,32 @@ import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.forecast.ResourceUsage;
 import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.GrowthForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
-import io.lumeo.agent.forecast.WhatIfScenario;
+import io.lumeo.agent.forecast.ResourceUsage;
 import io.lumeo.agent.forecast.ScenarioEvaluator;
 import io.lumeo.agent.forecast.UsageForecast;
-import io.lumeo.alerts.AlertStore;
+import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.AlertRule;
-import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.ReportSettings;
-import io.lumeo.forecasts.SampleAggregate;
 import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.SampleAggregate;
 import io.lumeo.forecasts.SampleResolution;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.WhatIfForecast;
 import io.lumeo.reports.ReportData;
 import io.lumeo.state.StateDatabase;
@@ -160,7 +160,8 @@ public record OnDemandMonitoring(
     return new HostStatus(poll, poll.inventory(), used, burns, Map.of(), "");
   }
 
-  private static List<TimeSeriesSample> recent(TimeSeriesStore samples, SeriesKey key, TimeSeriesSample current) {
+  private static List<TimeSeriesSample> recent(
+      TimeSeriesStore samples, SeriesKey key, TimeSeriesSample current) {
     var from = current.at().minus(HostMonitor.WINDOW);
     return Stream.concat(
             samples.history(key, from, current.at(), SampleResolution.MINUTE).stream()
@@ -189,7 +190,8 @@ public record OnDemandMonitoring(
 
   /// The firing, unsilenced alerts, most severe first.
   public List<AlertNotification> firing(Instant now) {
-    var settings = AlertSettingsResolver.settings(configuration, HostStatus.inventories(statuses()));
+    var settings =
+        AlertSettingsResolver.settings(configuration, HostStatus.inventories(statuses()));
     return AlertStore.view(database).firing(settings, now);
   }
 
@@ -197,7 +199,11 @@ public record OnDemandMonitoring(
   ///
   /// @param programs runs the programs of command channels
   public static DeliveryAttempt test(
-      NotificationChannel channel, SecretReader secrets, CommandRunner programs, InstantSource clock) {
-    return channel.test(new ChannelContext(secrets::read, new ChannelProgramRunner(programs), clock));
+      NotificationChannel channel,
+      SecretReader secrets,
+      CommandRunner programs,
+      InstantSource clock) {
+    return channel.test(
+        new ChannelContext(secrets::read, new ChannelProgramRunner(programs), clock));
   }
 }

@@ -103,7 +103,8 @@ final class OperationMetrics {
       seen.add(MetricSample.of(name + "_bucket", labels, (double) spans.upTo().get(i)));
     }
     seen.add(
-        MetricSample.of(name + "_bucket", Map.of("op", verb, "le", "+Inf"), (double) spans.count()));
+        MetricSample.of(
+            name + "_bucket", Map.of("op", verb, "le", "+Inf"), (double) spans.count()));
     seen.add(MetricSample.of(name + "_sum", Map.of("op", verb), spans.seconds()));
     return seen;
   }

@@ -3,12 +3,12 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.forecast.GrowthRuleSet;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.Forecaster;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.OverProvisioning;
-import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -93,7 +93,8 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
   private double dayGrowthBytes(String system, Pool pool, Instant now) {
     var key = new SeriesKey(system, pool.uuid(), SeriesMetric.DATA_USED);
     return state
-        .map(database -> TimeSeriesStore.openReadOnly(database).history(key, now.minus(HISTORY), now))
+        .map(database ->
+            TimeSeriesStore.openReadOnly(database).history(key, now.minus(HISTORY), now))
         .map(history -> Forecaster.forecast(history, List.of(), now))
         .filter(SeriesForecast.class::isInstance)
         .map(SeriesForecast.class::cast)

@@ -3,9 +3,9 @@ package io.lumeo.agent.watch;
 import static io.lumeo.alerts.metrics.StorageMetrics.seconds;
 
 import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.metrics.Metric;
@@ -83,7 +83,8 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
   }
 
   private boolean hasLeft(PolicyState state, String host, Instant now) {
-    return runs.selected(RecurringTask.snapshot(state.policy().id()), host).equals(OptionalInt.of(0))
+    return runs.selected(RecurringTask.snapshot(state.policy().id()), host)
+            .equals(OptionalInt.of(0))
         && state.isOverdue(now.minus(MISSED_FOR));
   }
 

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.alerts.channel.HeartbeatPing;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.StateDatabase;
@@ -44,7 +44,8 @@ final class PolicyPingSender {
   /// @param ended whether its end was
   private record LastPing(Instant scheduled, boolean ended) {}
 
-  private PolicyPingSender(StateDatabase database, RunHistory runs, Consumer<HeartbeatPing> pinger) {
+  private PolicyPingSender(
+      StateDatabase database, RunHistory runs, Consumer<HeartbeatPing> pinger) {
     this.database = database;
     this.runs = runs;
     this.pinger = pinger;
@@ -52,7 +53,8 @@ final class PolicyPingSender {
 
   /// @param pinger sends a ping, at least once
   /// @throws StateException if a newer program wrote the state file
-  static PolicyPingSender open(StateDatabase database, RunHistory runs, Consumer<HeartbeatPing> pinger)
+  static PolicyPingSender open(
+      StateDatabase database, RunHistory runs, Consumer<HeartbeatPing> pinger)
       throws StateException {
     database.migrate("policy-pings", SCRIPTS);
     return new PolicyPingSender(database, runs, pinger);
@@ -64,7 +66,8 @@ final class PolicyPingSender {
       if (policy.ping().isPresent()) {
         var latest =
             configuration.hosts().stream()
-                .flatMap(host -> runs.last(RecurringTask.snapshot(policy.id()), host.name()).stream())
+                .flatMap(
+                    host -> runs.last(RecurringTask.snapshot(policy.id()), host.name()).stream())
                 .toList();
         for (var run : latest) {
           signal(policy.id(), run, latest, now);
@@ -84,7 +87,8 @@ final class PolicyPingSender {
       var reported = run.succeeded() ? failedElsewhere(run, latest).orElse(run) : run;
       var kind = reported.succeeded() ? HeartbeatPing.Kind.SUCCESS : HeartbeatPing.Kind.FAIL;
       var detail = reported.end().orElseThrow().detail();
-      pinger.accept(new HeartbeatPing(policy, kind, now, "%s: %s".formatted(reported.host(), detail)));
+      pinger.accept(
+          new HeartbeatPing(policy, kind, now, "%s: %s".formatted(reported.host(), detail)));
     }
     if (isNew || isEndNew) {
       save(policy, run.host(), new LastPing(run.scheduledAt(), run.end().isPresent()));

@@ -10,32 +10,32 @@ import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertStore;
-import io.lumeo.alerts.MetricUnit;
 import io.lumeo.alerts.HealthOverview;
+import io.lumeo.alerts.MetricUnit;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ReportSettings.Content;
-import io.lumeo.forecasts.WeeklyBaseline;
-import io.lumeo.forecasts.SeriesMetric;
-import io.lumeo.forecasts.PerformanceRule.IopsDrop;
-import io.lumeo.forecasts.PerformanceRule.HighLatency;
 import io.lumeo.forecasts.CapacityRequirement;
-import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.forecasts.PerformanceRule.HighLatency;
+import io.lumeo.forecasts.PerformanceRule.IopsDrop;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.TuningResult;
+import io.lumeo.forecasts.WeeklyBaseline;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.CapacityPlan;
-import io.lumeo.reports.PoolUsageTrend;
 import io.lumeo.reports.HostReport;
-import io.lumeo.reports.ReportedBenchmark;
 import io.lumeo.reports.PolicyReport;
+import io.lumeo.reports.PoolUsageTrend;
 import io.lumeo.reports.ReportData;
 import io.lumeo.reports.ReportedAction;
+import io.lumeo.reports.ReportedBenchmark;
 import io.lumeo.reports.ReportedProblem;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
@@ -159,7 +159,10 @@ final class ReportBuilder {
   }
 
   private CapacityPlan plan(
-      Inventory inventory, HostForecast outlook, Pool group, Map<Integer, List<CapacityRequirement>> all) {
+      Inventory inventory,
+      HostForecast outlook,
+      Pool group,
+      Map<Integer, List<CapacityRequirement>> all) {
     var purchases = new TreeMap<Integer, CapacityRequirement>();
     for (var months : PLANNED_MONTHS) {
       var day = now.plus(MONTH.multipliedBy(months));
@@ -250,7 +253,8 @@ final class ReportBuilder {
         standing.lastVerified(),
         standing.snapshots(),
         standing.copies().stream()
-            .map(copies -> new PolicyReport.ReplicationProgress(copies.copies().to(), copies.upTo()))
+            .map(
+                copies -> new PolicyReport.ReplicationProgress(copies.copies().to(), copies.upTo()))
             .toList(),
         inventory == null ? List.of() : verdicts(ResolvedPolicy.of(policy), inventory));
   }

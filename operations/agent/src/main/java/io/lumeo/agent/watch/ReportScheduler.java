@@ -2,15 +2,15 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.watch.ReportStore.PendingDelivery;
-import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.AlertMessage;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.alerts.channel.DeliveryException;
 import io.lumeo.alerts.channel.Email;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Glob;
@@ -116,7 +116,11 @@ final class ReportScheduler implements PeriodicJob {
   }
 
   private void generate(
-      Configuration current, ReportSettings report, PolicyRunKey run, Instant handledUpTo, Instant now)
+      Configuration current,
+      ReportSettings report,
+      PolicyRunKey run,
+      Instant handledUpTo,
+      Instant now)
       throws IOException {
     var from =
         store.previous(report.name(), run.scheduledAt()).orElseGet(() -> now.minus(FIRST_PERIOD));
@@ -154,7 +158,8 @@ final class ReportScheduler implements PeriodicJob {
   ///
   /// @param name of a report of the configuration; all of everything if there is none
   /// @throws IllegalArgumentException if the configuration has no such report
-  GeneratedReport generateNow(Optional<String> name, Duration period, Instant now) throws IOException {
+  GeneratedReport generateNow(Optional<String> name, Duration period, Instant now)
+      throws IOException {
     var current = configuration.get();
     var settings =
         name.isEmpty()
@@ -240,8 +245,10 @@ final class ReportScheduler implements PeriodicJob {
 
   /// The message for channels other than mail: that a report exists, and where.
   private static AlertMessage message(PendingDelivery post, Instant now) {
-    var text = new AlertText(post.subject(), "The report is stored in " + post.file() + ".", List.of());
-    var notice = AlertNotification.info("Report", Map.of("report", post.message()), text, post.generated());
+    var text =
+        new AlertText(post.subject(), "The report is stored in " + post.file() + ".", List.of());
+    var notice =
+        AlertNotification.info("Report", Map.of("report", post.message()), text, post.generated());
     return new AlertMessage(post.message(), now, List.of(notice));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -66,10 +66,15 @@ public final class SnapshotSpaceJob implements PeriodicJob, AutoCloseable {
         bytes.put(space.snapshot(), space.uniqueBytes());
         ending.put(space.snapshot(), space.oldestFirstBytes());
       }
-      new ExclusiveSizeCache(ExclusiveSizeCache.at(bytes, now), ending).write(state.get(), pool.uuid());
+      new ExclusiveSizeCache(ExclusiveSizeCache.at(bytes, now), ending)
+          .write(state.get(), pool.uuid());
     } catch (StorageSystemException | IOException e) {
       // Lists and forecasts go on with the older count, and lists show its age.
-      LOG.log(System.Logger.Level.DEBUG, "cannot measure the space usage of {0}: {1}", pool.name(), e.getMessage());
+      LOG.log(
+          System.Logger.Level.DEBUG,
+          "cannot measure the space usage of {0}: {1}",
+          pool.name(),
+          e.getMessage());
     }
   }
 

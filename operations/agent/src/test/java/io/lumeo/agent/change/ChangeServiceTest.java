@@ -4,8 +4,8 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
@@ -13,11 +13,11 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
@@ -132,7 +132,8 @@ class ChangeServiceTest {
   void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
     var dry = place.changes().dryRun(true);
 
-    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled", ProgressMonitor.none());
+    var would =
+        dry.attempt(system, intent(), snapshot("one"), "as scheduled", ProgressMonitor.none());
     var refused = dry.refuse(intent(), "no");
     var impossible =
         dry.attempt(
@@ -294,7 +295,8 @@ class ChangeServiceTest {
 
   @Test
   void whateverADriverThrowsIsRecorded() throws IOException {
-    for (var mishap : EnumSet.complementOf(EnumSet.of(InjectedFault.CRASHES, InjectedFault.CRASHES_AFTERWARDS))) {
+    for (var mishap :
+        EnumSet.complementOf(EnumSet.of(InjectedFault.CRASHES, InjectedFault.CRASHES_AFTERWARDS))) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       assertThat(attempt(snapshot("s-" + mishap)).isSuccess()).isFalse();
       system.reliable();
@@ -306,7 +308,11 @@ class ChangeServiceTest {
   @Test
   void aChangeThatFailsAfterItWasBegunHasBothLinesAndIsInDoubt() throws IOException {
     for (var mishap :
-        List.of(InjectedFault.HANGS, InjectedFault.HANGS_AFTERWARDS, InjectedFault.ANSWERS_GARBAGE, InjectedFault.IS_UNDONE)) {
+        List.of(
+            InjectedFault.HANGS,
+            InjectedFault.HANGS_AFTERWARDS,
+            InjectedFault.ANSWERS_GARBAGE,
+            InjectedFault.IS_UNDONE)) {
       var doubts = new ArrayList<Boolean>();
       place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
       var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
@@ -566,7 +572,8 @@ class ChangeServiceTest {
                 (_, method, arguments) -> {
                   if (method.getName().equals("apply")) {
                     commands.run(HostCommand.of("lvm", "fullreport"));
-                    commands.run(HostCommand.of(((Plan) arguments[0]).steps().getFirst().arguments()));
+                    commands.run(
+                        HostCommand.of(((Plan) arguments[0]).steps().getFirst().arguments()));
                   }
                   return method.invoke(system, arguments);
                 });

@@ -3,6 +3,7 @@ package io.lumeo.agent.change;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.process.ProcessIdentity;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
@@ -10,7 +11,6 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,8 @@ class PendingChangeTest {
     var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit =
-            AuditLog.open(place, state, InstantSource.system(), new Random(1), SecretRedactor.none())) {
+            AuditLog.open(
+                place, state, InstantSource.system(), new Random(1), SecretRedactor.none())) {
       var parent = ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid());
       var intent = AuditEntry.of("owner", "local", "begin.volume.delete", AuditResult.DONE, "");
       for (var ticks : List.of(parent.startTicks() + 1, parent.startTicks())) {

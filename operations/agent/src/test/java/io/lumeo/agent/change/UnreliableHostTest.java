@@ -3,8 +3,8 @@ package io.lumeo.agent.change;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
@@ -102,7 +102,8 @@ class UnreliableHostTest {
 
     private void start() {
       var host =
-          AgentFixture.host(system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
+          AgentFixture.host(
+              system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);

@@ -12,14 +12,14 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.syntax.ConfigFileText;
-import io.lumeo.forecasts.UsageEvent;
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.ExhaustionForecast;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.forecasts.UsageEvent;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
@@ -58,7 +58,12 @@ class ForecastsTest {
     monitors = new HostMonitorRegistry(samples, (host, inventoryAt) -> Map.of());
     round =
         new ForecastJob(
-            monitors, samples, this::find, changes, new PolicyChangeDetector(database), () -> configuration);
+            monitors,
+            samples,
+            this::find,
+            changes,
+            new PolicyChangeDetector(database),
+            () -> configuration);
     foreseen = new GrowthForecasts(monitors::status, round::forecast, changes, () -> NOW);
   }
 
@@ -107,10 +112,14 @@ class ForecastsTest {
         .isBetween(Duration.ofDays(48), Duration.ofDays(52));
     assertThat(foreseen.timeToFull("db1", HostFixture.POOL, GrowthTarget.POOL_DATA).orElseThrow())
         .isBetween(Duration.ofDays(45), Duration.ofDays(51));
-    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_DATA).orElseThrow())
+    assertThat(
+            foreseen
+                .fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_DATA)
+                .orElseThrow())
         .isBetween(HostFixture.GIB / 26, HostFixture.GIB / 22);
     assertThat(foreseen.timeToFull("db1", HostFixture.POOL, GrowthTarget.POOL_METADATA)).isEmpty();
-    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_METADATA)).isEmpty();
+    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_METADATA))
+        .isEmpty();
     assertThat(foreseen.timeToFull("web1", HostFixture.POOL, GrowthTarget.POOL_DATA)).isEmpty();
   }
 
@@ -128,7 +137,8 @@ class ForecastsTest {
     assertThat(date.kind()).isEqualTo(CapacityKind.DATA_WITH_GROUP);
     assertThat(date.limitBytes()).isEqualTo(160.0 * HostFixture.GIB);
     assertThat(outlook.datesOf(HostFixture.POOL)).anyMatch(ExhaustionForecast::averted);
-    assertThat(outlook.provisioning().get(HostFixture.POOL).reachableBytes()).isEqualTo(160 * HostFixture.GIB);
+    assertThat(outlook.provisioning().get(HostFixture.POOL).reachableBytes())
+        .isEqualTo(160 * HostFixture.GIB);
     var inventory = host.inventory(NOW);
     var group = inventory.pool(HostFixture.GROUP).orElseThrow();
     var purchase = outlook.purchase(inventory, group, NOW.plus(Duration.ofDays(182)));
@@ -147,9 +157,16 @@ class ForecastsTest {
     var first = round.forecast("db1").orElseThrow();
     round.perform(NOW.plusSeconds(60));
     assertThat(round.forecast("db1")).containsSame(first);
-    configuration = ConfigurationFixtures.with("growth: [{name: g, pool: vg0/thin, maximum: 120GiB}]\n");
+    configuration =
+        ConfigurationFixtures.with("growth: [{name: g, pool: vg0/thin, maximum: 120GiB}]\n");
     round.perform(NOW.plusSeconds(120));
-    assertThat(round.forecast("db1").orElseThrow().provisioning().get(HostFixture.POOL).reachableBytes())
+    assertThat(
+            round
+                .forecast("db1")
+                .orElseThrow()
+                .provisioning()
+                .get(HostFixture.POOL)
+                .reachableBytes())
         .isEqualTo(120 * HostFixture.GIB);
     round.perform(NOW.plusSeconds(120).plus(Duration.ofHours(1)));
     assertThat(round.forecast("db1").orElseThrow().at()).isAfter(NOW.plusSeconds(3600));
@@ -161,7 +178,8 @@ class ForecastsTest {
     var host = HostFixture.host("db1");
     host.selfExtension = new Pool.AutoExtendRule(70, 20, true, null);
     var terms = new GrowthRuleSet(List.of());
-    assertThat(terms.reachableBytes(host.inventory(NOW), pool(host))).isEqualTo(180 * HostFixture.GIB);
+    assertThat(terms.reachableBytes(host.inventory(NOW), pool(host)))
+        .isEqualTo(180 * HostFixture.GIB);
     assertThat(terms.spaceForNextSteps(host.inventory(NOW))).isEmpty();
     host.selfExtension = new Pool.AutoExtendRule(70, 20, false, null);
     assertThat(terms.reachableBytes(host.inventory(NOW), pool(host))).isEqualTo(host.poolBytes);
@@ -179,14 +197,19 @@ class ForecastsTest {
     monitors.onPoll(host.seen(NOW));
     round.perform(NOW);
     var outlook =
-        round.forecast("db1").orElseThrow().outlook(HostFixture.POOL, SeriesMetric.DATA_USED).orElseThrow();
+        round
+            .forecast("db1")
+            .orElseThrow()
+            .outlook(HostFixture.POOL, SeriesMetric.DATA_USED)
+            .orElseThrow();
     assertThat(outlook)
         .isInstanceOfSatisfying(
             SeriesForecast.class,
             forecast -> {
               assertThat(forecast.adjustments())
                   .anyMatch(adjustment -> adjustment.event().kind() == UsageEvent.Kind.RESTORE);
-              assertThat(forecast.growthPerDay()).isBetween(0.8 * HostFixture.GIB, 1.2 * HostFixture.GIB);
+              assertThat(forecast.growthPerDay())
+                  .isBetween(0.8 * HostFixture.GIB, 1.2 * HostFixture.GIB);
             });
   }
 
@@ -207,13 +230,18 @@ class ForecastsTest {
         .isEqualTo(
             Map.of(
                 HostFixture.POOL,
-                List.of(new UsageEvent(NOW.minus(Duration.ofDays(15)), UsageEvent.Kind.NEW_RULES))));
+                List.of(
+                    new UsageEvent(NOW.minus(Duration.ofDays(15)), UsageEvent.Kind.NEW_RULES))));
     assertThat(changes.events(inventory, NOW.minus(Duration.ofDays(7)))).isEmpty();
 
     monitors.onPoll(host.seen(NOW));
     round.perform(NOW);
     assertThat(
-            round.forecast("db1").orElseThrow().outlook(HostFixture.POOL, SeriesMetric.DATA_USED).orElseThrow())
+            round
+                .forecast("db1")
+                .orElseThrow()
+                .outlook(HostFixture.POOL, SeriesMetric.DATA_USED)
+                .orElseThrow())
         .isInstanceOfSatisfying(
             SeriesForecast.class,
             forecast ->
@@ -247,7 +275,9 @@ class ForecastsTest {
         .extracting(UsageEvent::kind)
         .containsExactlyInAnyOrder(
             UsageEvent.Kind.EXTENSION, UsageEvent.Kind.TRIM, UsageEvent.Kind.SNAPSHOT_DELETION);
-    assertThat(events.get("data-uuid")).extracting(UsageEvent::kind).containsExactly(UsageEvent.Kind.TRIM);
+    assertThat(events.get("data-uuid"))
+        .extracting(UsageEvent::kind)
+        .containsExactly(UsageEvent.Kind.TRIM);
     assertThat(events).doesNotContainKey(HostFixture.GROUP);
   }
 
@@ -291,10 +321,12 @@ class ForecastsTest {
   void theStoreOfASnapshotTellsHowMuchOfItsOriginChanges() {
     var host =
         HostFixture.host("db1")
-            .with(HostFixture.snapshot("a", "home-uuid", NOW.minus(Duration.ofHours(10)), 100 << 20))
+            .with(
+                HostFixture.snapshot("a", "home-uuid", NOW.minus(Duration.ofHours(10)), 100 << 20))
             .with(HostFixture.snapshot("b", "home-uuid", NOW.minus(Duration.ofHours(2)), 40 << 20))
             .with(HostFixture.snapshot("new", "root-uuid", NOW.minusSeconds(60), 1 << 20));
-    assertThat(ChangeRateStore.of(host.inventory(NOW), NOW)).isEqualTo(Map.of("home-uuid", 20L << 20));
+    assertThat(ChangeRateStore.of(host.inventory(NOW), NOW))
+        .isEqualTo(Map.of("home-uuid", 20L << 20));
     monitors.onPoll(host.seen(NOW));
     round.perform(NOW);
     assertThat(foreseen.changedBytesPerHour("db1", "home-uuid")).hasValue(20 << 20);

@@ -9,12 +9,12 @@ import io.lumeo.agent.watch.HostFixture;
 import io.lumeo.agent.watch.HostMonitorRegistry;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.SnapshotSpaceJob;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.PolicyRunKey;
+import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
@@ -92,11 +92,17 @@ class SnapshotSpaceTest {
             "policies: [{id: p, volumes: [{name: a}], schedule: '@monthly',"
                 + " retention: {daily: 0, weekly: 0, monthly: 12}}]\n");
     var suppositions = new ScenarioEvaluator(configuration, inventory, outlook, NOW);
-    var six = suppositions.whatIf(pool, new WhatIfScenario.Keep("p", RetentionPeriod.MONTH, 6)).orElseThrow();
+    var six =
+        suppositions
+            .whatIf(pool, new WhatIfScenario.Keep("p", RetentionPeriod.MONTH, 6))
+            .orElseThrow();
     assertThat(six.bytes()).isEqualTo(12.0 * GIB);
     assertThat(six.change()).isEqualTo("p keeping 6 monthly snapshots");
     assertThat(six.gained()).isBetween(Duration.ofDays(23), Duration.ofDays(25));
-    var none = suppositions.whatIf(pool, new WhatIfScenario.Keep("", RetentionPeriod.MONTH, 0)).orElseThrow();
+    var none =
+        suppositions
+            .whatIf(pool, new WhatIfScenario.Keep("", RetentionPeriod.MONTH, 0))
+            .orElseThrow();
     assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
     var three = suppositions.whatIf(pool, new WhatIfScenario.DeleteOldest(3)).orElseThrow();
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
@@ -110,7 +116,8 @@ class SnapshotSpaceTest {
         HostFixture.thinSnapshot("old", "a-uuid", NOW)
             .withTags(new TreeSet<>(Set.of(VolumeTags.trash("b"))));
     var seen = HostFixture.host("db1").with(trashed).inventory(NOW);
-    new ExclusiveSizeCache(ExclusiveSizeCache.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
+    new ExclusiveSizeCache(
+            ExclusiveSizeCache.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
         .write(directory, HostFixture.POOL);
 
     assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
@@ -122,11 +129,13 @@ class SnapshotSpaceTest {
     var host = HostFixture.host("db1").with(HostFixture.thinSnapshot("a-1", "a-uuid", NOW));
     host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {
-      var monitors = new HostMonitorRegistry(TimeSeriesStore.open(database), (settings, at) -> Map.of());
+      var monitors =
+          new HostMonitorRegistry(TimeSeriesStore.open(database), (settings, at) -> Map.of());
       monitors.onPoll(host.seen(NOW));
       try (var round = new SnapshotSpaceJob(monitors, () -> directory)) {
         assertThat(round.perform(NOW)).isAfter(NOW);
-        await().until(() -> !ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid().isEmpty());
+        await()
+            .until(() -> !ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid().isEmpty());
       }
       var seen = host.inventory(NOW);
       var kept = ExclusiveSizeCache.read(directory, HostFixture.POOL);
@@ -134,14 +143,18 @@ class SnapshotSpaceTest {
       assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
           .containsExactlyElementsOf(host.spaces);
 
-      kept.with(ExclusiveSizeCache.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, HostFixture.POOL)
+      kept.with(
+              ExclusiveSizeCache.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW),
+              seen,
+              HostFixture.POOL)
           .write(directory, HostFixture.POOL);
       host.spaces = null;
       monitors.onPoll(host.seen(NOW));
       try (var failing = new SnapshotSpaceJob(monitors, () -> directory)) {
         failing.perform(NOW);
       }
-      assertThat(ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
+      assertThat(ExclusiveSizeCache.read(directory, HostFixture.POOL).byUuid())
+          .containsOnlyKeys("a-1-uuid");
       assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
           .as("a list's count reaches forecasts, and a failed count leaves it")
           .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));

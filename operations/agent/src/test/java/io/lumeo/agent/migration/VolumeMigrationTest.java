@@ -8,24 +8,24 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.CommandHook;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -170,7 +170,8 @@ class VolumeMigrationTest {
   }
 
   private MigrationCutover.Result finish() throws Exception {
-    return new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(Optional.empty(), Duration.ZERO);
+    return new MigrationCutover(run(), ProgressMonitor.none(), _ -> {})
+        .finish(Optional.empty(), Duration.ZERO);
   }
 
   private static List<String> names(InMemoryStorageSystem system) {
@@ -215,12 +216,14 @@ class VolumeMigrationTest {
     assertThatThrownBy(this::finish).hasMessageContaining("vg0/home is in use");
     assertThat(names(far)).isEmpty();
     stopExit = 3;
-    assertThatThrownBy(
-            () -> new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO))
+    assertThatThrownBy(() ->
+            new MigrationCutover(run(), ProgressMonitor.none(), _ -> {})
+                .finish(stop, Duration.ZERO))
         .hasMessageContaining("exited with status 3");
     stopExit = 0;
     near.overwrite(home, new VolumeRange(2 * MIB, 4 * MIB));
-    var finished = new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO);
+    var finished =
+        new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO);
 
     assertMoved(finished);
     assertThat(finished.transferredBytes()).isEqualTo(MIB);
@@ -301,7 +304,8 @@ class VolumeMigrationTest {
     assertThat(isKilledAt(2)).isTrue();
     var stop = Optional.of(new CommandHook(List.of("/bin/stop"), Duration.ofMinutes(1)));
 
-    assertMoved(new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO));
+    assertMoved(
+        new MigrationCutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO));
     assertThat(stops).isZero();
   }
 
@@ -370,7 +374,8 @@ class VolumeMigrationTest {
         assertThat(thrown.get())
             .hasMessageContaining("delete the new volume and migrate the old one again");
         far.overwrite(moved.get().uuid(), new VolumeRange(0, 1 << 16));
-        assertThatThrownBy(this::finish).hasMessageContaining("compare them before deleting either");
+        assertThatThrownBy(this::finish)
+            .hasMessageContaining("compare them before deleting either");
         afterCommit++;
       }
     }
@@ -409,7 +414,8 @@ class VolumeMigrationTest {
     }
     Event cut =
         () -> {
-          far.unreliable(new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
+          far.unreliable(
+              new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
           throw new StorageSystemException.Unreachable("the line is down");
         };
 
@@ -451,7 +457,8 @@ class VolumeMigrationTest {
       run().snapshot();
     }
     var agent =
-        new SnapshotReplicator(place.on(AgentFixture.host(near)), _ -> Optional.of(AgentFixture.host(far)));
+        new SnapshotReplicator(
+            place.on(AgentFixture.host(near)), _ -> Optional.of(AgentFixture.host(far)));
 
     try (var locks = new MigrationLocks(configuration)) {
       assertThat(locks.add(MigrationLocks.ofCopying(migration()))).isTrue();
@@ -460,7 +467,9 @@ class VolumeMigrationTest {
     }
     agent.round();
 
-    assertThat(far.contents().volume(half)).get().matches(one -> !VolumeTags.isIncompleteCopy(one.tags()));
+    assertThat(far.contents().volume(half))
+        .get()
+        .matches(one -> !VolumeTags.isIncompleteCopy(one.tags()));
     assertThat(lag().copiedUpTo()).isNotNull();
     assertThat(lag().pendingBytes()).isZero();
   }
@@ -493,7 +502,8 @@ class VolumeMigrationTest {
           throw new Killed();
         };
     untilEvent = 0;
-    assertThatThrownBy(() -> copier.copy(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
+    assertThatThrownBy(() -> copier.copy(request, ProgressMonitor.none()))
+        .isInstanceOf(Killed.class);
     var half = near.contents().volume("vg0/back").orElseThrow().uuid();
 
     var copied = copier.copy(request, ProgressMonitor.none());

@@ -4,16 +4,16 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
-import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.agent.runs.SnapshotReplicator;
-import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ManualPolicyRun;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -28,8 +28,8 @@ import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.InMemoryStorageSystem;
 import java.io.IOException;
@@ -196,7 +196,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     for (int hour = 0; hour < 5; hour++) {
       write();
       migrator().snapshot(endpoints);
-      new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target())).round();
+      new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target()))
+          .round();
     }
 
     assertThat(configuration.hosts()).hasSize(2).doesNotContain(endpoints.target().settings());
@@ -272,7 +273,9 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
           }
         };
 
-    new SnapshotReplicator(place.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system))).round();
+    new SnapshotReplicator(
+            place.on(endpoints.source()), _ -> Optional.of(endpoints.target().with(system)))
+        .round();
 
     assertThat(ended).containsExactly(own);
   }
@@ -307,7 +310,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   private VolumeMigrator migrator() {
-    return new VolumeMigrator(this, ChangeAuthor.manual("uid:0", "anna", "local"), place.time, ProgressMonitor.none());
+    return new VolumeMigrator(
+        this, ChangeAuthor.manual("uid:0", "anna", "local"), place.time, ProgressMonitor.none());
   }
 
   private Endpoints start(Optional<String> address) throws Exception {
@@ -355,7 +359,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   @Override
-  public void edit(String verb, String policy, VolumeMigrator.Edit edit) throws StorageSystemException {
+  public void edit(String verb, String policy, VolumeMigrator.Edit edit)
+      throws StorageSystemException {
     if (verb.equals("remove")) {
       beforeRemoval.force();
     }
@@ -375,7 +380,8 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     var system =
         new ForwardingStorageSystem(host.name().equals("host") ? near : far) {
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
+              throws StorageSystemException {
             beforeEachChange.force();
             return super.apply(plan, progress);
           }

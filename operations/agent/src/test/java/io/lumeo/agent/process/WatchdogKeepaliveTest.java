@@ -2,10 +2,10 @@ package io.lumeo.agent.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import java.util.List;
 import java.util.Map;
@@ -26,13 +26,15 @@ class WatchdogKeepaliveTest {
           }
 
           @Override
-          public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+          public CommandResult run(HostCommand command)
+              throws HostCommandException, InterruptedException {
             heard.add(command.arguments());
             return LocalCommandRunner.direct().run(HostCommand.of("true"));
           }
         };
     var environment = Map.of("NOTIFY_SOCKET", "/run/notify", "WATCHDOG_USEC", "20000");
-    var supervisor = SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), systemd);
+    var supervisor =
+        SystemdNotifier.of(name -> Optional.ofNullable(environment.get(name)), systemd);
 
     try (var _ = new WatchdogKeepalive(supervisor, "full")) {
       assertThat(heard.poll(2, TimeUnit.MINUTES)).contains("--ready", "--status=full");

@@ -3,22 +3,22 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
-import io.lumeo.agent.AgentFixture;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.RaidLayout;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -63,7 +63,8 @@ class AutoExtendRunTest {
   }
 
   private AutoExtendRun growth(boolean isDry) {
-    return new AutoExtendRun(new RunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
+    return new AutoExtendRun(
+        new RunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
   }
 
   private ManagedHost host() {
@@ -84,7 +85,8 @@ class AutoExtendRunTest {
     return with.run(system.inventory());
   }
 
-  private List<AutoExtendCandidate> items(List<GrowthSettings> settings) throws StorageSystemException {
+  private List<AutoExtendCandidate> items(List<GrowthSettings> settings)
+      throws StorageSystemException {
     return AutoExtendCandidate.of("host", system.inventory(), settings, forecasts);
   }
 
@@ -306,7 +308,10 @@ class AutoExtendRunTest {
 
   @Test
   void nonEmptySpareIsSkippedAndReported() throws Exception {
-    system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
+    system =
+        new InMemoryStorageSystem("host", place.time)
+            .group("vg0", 13 * GIB)
+            .deviceInUse("/dev/used");
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(false);
@@ -324,8 +329,7 @@ class AutoExtendRunTest {
     var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
     assertThat(growth.isWaiting()).as("for room").isTrue();
     assertThat(place.problems().of("host").getFirst().detail())
-        .contains(
-            "are needed; cannot use spare /dev/used: /dev/used holds something; add a")
+        .contains("are needed; cannot use spare /dev/used: /dev/used holds something; add a")
         .doesNotContain("/dev/spare");
   }
 
@@ -375,7 +379,8 @@ class AutoExtendRunTest {
     var unit = system.inventory().pool("vg0").orElseThrow().unitBytes();
 
     assertThat(grown(rules, raw, new RaidLayout(1, 1)).toBytes()).isEqualTo(10 * GIB + (12 << 20));
-    assertThat((grown(rules, raw, new RaidLayout(2, 1)).toBytes() - 10 * GIB) % (2 * unit)).isZero();
+    assertThat((grown(rules, raw, new RaidLayout(2, 1)).toBytes() - 10 * GIB) % (2 * unit))
+        .isZero();
     assertThat(grown(rules, raw, new RaidLayout(1, 2)).allocatedBytes()).isEqualTo(24 << 20);
   }
 
@@ -406,7 +411,9 @@ class AutoExtendRunTest {
         new Inventory(
             seen.system(), seen.takenAt(), seen.pools(), List.of(laid), List.of(), List.of());
     return (GrowthDecision.Grow)
-        AutoExtendCandidate.of("host", inventory, rules, forecasts).getFirst().decide(place.time.instant());
+        AutoExtendCandidate.of("host", inventory, rules, forecasts)
+            .getFirst()
+            .decide(place.time.instant());
   }
 
   @Test
@@ -630,7 +637,8 @@ class AutoExtendRunTest {
         .singleElement()
         .satisfies(record -> {
           assertThat(record.entry().result()).isEqualTo(AuditResult.DONE);
-          assertThat(record.entry().reason()).contains("vg0/raw-snap store is 75 % full; extension is delegated");
+          assertThat(record.entry().reason())
+              .contains("vg0/raw-snap store is 75 % full; extension is delegated");
         });
     assertThat(place.results("grow.snapshot-store")).isEmpty();
     assertThat(problems()).isEmpty();
@@ -653,7 +661,8 @@ class AutoExtendRunTest {
     assertThat(place.results("grow.pool-data")).hasSize(9).containsOnly(AuditResult.FAILED);
     assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(problem -> assertThat(ProblemStore.since(problem)).isEqualTo(AgentFixture.START));
+        .satisfies(
+            problem -> assertThat(ProblemStore.since(problem)).isEqualTo(AgentFixture.START));
 
     system.reliable();
     place.time.pass(Duration.ofMinutes(10));
@@ -680,7 +689,8 @@ class AutoExtendRunTest {
   @Test
   void aPoolThatTakesNoChangesIsNotExtended() throws Exception {
     system.write(home, 9 * GIB);
-    system.setHealth("thin", new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata needs a check"));
+    system.setHealth(
+        "thin", new HealthStatus(HealthStatus.State.READ_ONLY, "its metadata needs a check"));
     grow(POOLS);
 
     assertThat(system.applied()).isEmpty();

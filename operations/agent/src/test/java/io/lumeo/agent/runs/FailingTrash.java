@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 

@@ -3,12 +3,12 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.policies.PolicyRunKey;
@@ -106,7 +106,12 @@ class LongTermScheduleTest {
 
     RunContext context(boolean isDry) {
       return new RunContext(
-          host, place.state(isDry), ForecastSource.none(), clock::recentJump, Set.of(), () -> false);
+          host,
+          place.state(isDry),
+          ForecastSource.none(),
+          clock::recentJump,
+          Set.of(),
+          () -> false);
     }
 
     Instant round() throws Exception {
@@ -322,7 +327,8 @@ class LongTermScheduleTest {
       assertThat(history.made()).doesNotHaveDuplicates();
       assertThat(purged).isGreaterThan(100);
       assertThat(history.place.runs().inProgress("host")).isEmpty();
-      assertThat(history.place.runs().latest(RecurringTask.snapshot("p"), "host", Integer.MAX_VALUE))
+      assertThat(
+              history.place.runs().latest(RecurringTask.snapshot("p"), "host", Integer.MAX_VALUE))
           .allMatch(RunRecord::succeeded);
     }
   }

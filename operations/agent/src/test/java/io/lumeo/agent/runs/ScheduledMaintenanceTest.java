@@ -4,12 +4,12 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.audit.AuditResult;
@@ -270,7 +270,8 @@ class ScheduledMaintenanceTest {
     place.time.passUntil(Instant.parse("2026-03-02T02:00:00Z"));
     place
         .runs()
-        .handledUpTo(RecurringTask.snapshot("nightly"), "host", place.time.instant()); // it begins now
+        .handledUpTo(
+            RecurringTask.snapshot("nightly"), "host", place.time.instant()); // it begins now
     upkeep().round(terms(configuration), configuration.trim());
     place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
@@ -286,7 +287,8 @@ class ScheduledMaintenanceTest {
     assertThat(system.inspections())
         .extracting(InspectionRequest::copyOut)
         .containsExactly(List.of("/SHA256SUMS"), List.of());
-    assertThat(system.inspections().getLast().checksums()).isEqualTo(Map.of("etc/passwd", CHECKSUM));
+    assertThat(system.inspections().getLast().checksums())
+        .isEqualTo(Map.of("etc/passwd", CHECKSUM));
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
   }
 
@@ -327,9 +329,12 @@ class ScheduledMaintenanceTest {
 
   @Test
   void aManifestIsReadAsSha256sumWritesIt() {
-    assertThat(ChecksumManifest.read("%s  a b\n\n%s *c\n\\%s  new\\nline\n".formatted(CHECKSUM, CHECKSUM, CHECKSUM)))
+    assertThat(
+            ChecksumManifest.read(
+                "%s  a b\n\n%s *c\n\\%s  new\\nline\n".formatted(CHECKSUM, CHECKSUM, CHECKSUM)))
         .isEqualTo(Map.of("a b", CHECKSUM, "c", CHECKSUM, "new\nline", CHECKSUM));
-    assertThatThrownBy(() -> ChecksumManifest.read("\n")).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> ChecksumManifest.read("\n"))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
@@ -408,7 +413,8 @@ class ScheduledMaintenanceTest {
     place.time.passUntil(next);
     upkeep().round(List.of(), configuration.trim());
 
-    var end = place.runs().last(RecurringTask.trim("weekly"), "host").orElseThrow().end().orElseThrow();
+    var end =
+        place.runs().last(RecurringTask.trim("weekly"), "host").orElseThrow().end().orElseThrow();
     assertThat(end.result()).isEqualTo(RunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
@@ -461,7 +467,8 @@ class ScheduledMaintenanceTest {
             .trim()
             .getFirst();
 
-    system.setHealth("thin", new HealthStatus(HealthStatus.State.DEGRADED, "thin has lost one of its copies"));
+    system.setHealth(
+        "thin", new HealthStatus(HealthStatus.State.DEGRADED, "thin has lost one of its copies"));
     assertThat(TrimRun.run(context(), weekly, List.of(home)).detail())
         .contains("lost one of its copies");
     assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);

@@ -4,8 +4,8 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
@@ -63,7 +63,8 @@ class SnapshotCopyRunTest {
   }
 
   private SnapshotCopyRun run() {
-    return new SnapshotCopyRun(place.changes(), place.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
+    return new SnapshotCopyRun(
+        place.changes(), place.recorder(), ChangeAuthor.manual("uid:0", "anna", "local"));
   }
 
   private SnapshotCopyRun.Job job(Volume snapshot) throws StorageSystemException {
@@ -106,10 +107,14 @@ class SnapshotCopyRunTest {
         .isEqualTo("transfer 1 MiB, incremental from monday");
     var second = copy(tuesday);
     assertThat(SnapshotCopyRun.summarize(job, second))
-        .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB transferred, incremental from monday");
+        .isEqualTo(
+            "on backup as vg1/home@alpha.tuesday: 1 MiB transferred, incremental from monday");
     assertThat(alpha.hasSameContent(tuesday.uuid(), backup, second.volume())).isTrue();
     assertThat(alpha.hasSameContent(monday.uuid(), backup, first.volume())).isTrue();
-    assertThat(alpha.contents().volumes().stream().filter(SnapshotCopyRunTest::isHeld).map(Volume::name))
+    assertThat(
+            alpha.contents().volumes().stream()
+                .filter(SnapshotCopyRunTest::isHeld)
+                .map(Volume::name))
         .as("only the last is held")
         .containsExactly("tuesday");
 
@@ -141,7 +146,8 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs() throws StorageSystemException, IOException {
+  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs()
+      throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();

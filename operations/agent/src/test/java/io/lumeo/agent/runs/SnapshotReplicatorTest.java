@@ -3,8 +3,8 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.change.PlanRecovery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
@@ -173,7 +173,8 @@ class SnapshotReplicatorTest {
     assertThat(copies())
         .hasSize(count)
         .allMatch(copy ->
-            source.hasSameContent(VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
+            source.hasSameContent(
+                VolumeTags.copySourceIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
     assertThat(place.problems().all())
         .singleElement()
         .asString()

@@ -4,12 +4,12 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.audit.AuditResult;
@@ -21,16 +21,16 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -182,7 +182,8 @@ class SnapshotSchedulerTest {
     var terms = nightly();
     runNightly(protection, terms, 3);
     var uuids = snapshots().stream().map(Volume::uuid).toList();
-    system.apply(system.plan(new Change.Rename(uuids.getFirst(), "wanted")), ProgressMonitor.none());
+    system.apply(
+        system.plan(new Change.Rename(uuids.getFirst(), "wanted")), ProgressMonitor.none());
     system.setReadOnly(uuids.getLast(), false);
 
     for (var day = 4; day <= 9; day++) {
@@ -326,7 +327,8 @@ class SnapshotSchedulerTest {
     assertThat(names()).as("what is wanted stays").hasSize(3);
 
     var removed = snapshots().getFirst().uuid();
-    system.apply(system.plan(new Change.Trash(removed, Duration.ofDays(7))), ProgressMonitor.none());
+    system.apply(
+        system.plan(new Change.Trash(removed, Duration.ofDays(7))), ProgressMonitor.none());
     protection.round(terms);
     assertThat(place.results("trash.purge")).as("who removed it was told of a week").hasSize(2);
   }
@@ -614,8 +616,10 @@ class SnapshotSchedulerTest {
           @Override
           public Inventory basicInventory() throws StorageSystemException {
             var seen = system.inventory();
-            var can = Set.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
-            var pools = seen.pools().stream().map(it -> JsonRecordMapper.with(it, "capabilities", can));
+            var can =
+                Set.of(StorageCapability.THIN_SNAPSHOT, StorageCapability.CROSS_POOL_SNAPSHOTS);
+            var pools =
+                seen.pools().stream().map(it -> JsonRecordMapper.with(it, "capabilities", can));
             return JsonRecordMapper.with(seen, "pools", pools.toList());
           }
 
@@ -626,7 +630,8 @@ class SnapshotSchedulerTest {
           }
 
           @Override
-          public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+          public PlanOutcome apply(Plan plan, ProgressMonitor progress)
+              throws StorageSystemException {
             applied.add(plan.change());
             var outcomes = new ArrayList<PlanOutcome>();
             for (var one : ((Change.CreateSnapshots) plan.change()).snapshots()) {
@@ -642,7 +647,8 @@ class SnapshotSchedulerTest {
 
     assertThat(applied).hasSize(1);
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(SnapshotTags.isCompleteGroup(snapshots().stream().map(Volume::tags).toList())).isTrue();
+    assertThat(SnapshotTags.isCompleteGroup(snapshots().stream().map(Volume::tags).toList()))
+        .isTrue();
     assertThat(place.records("snapshot.create").getLast().entry().targets())
         .containsExactly(home, mail);
   }
@@ -661,7 +667,8 @@ class SnapshotSchedulerTest {
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+        .isTrue();
   }
 
   @Test
@@ -681,7 +688,8 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(place.time.instant());
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+        .isTrue();
   }
 
   @Test
@@ -739,7 +747,8 @@ class SnapshotSchedulerTest {
                 """));
 
     assertThat(snapshots()).isEqualTo(made);
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
+    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+        .isTrue();
   }
 
   /// However many volumes there are, each snapshot is looked at once for all of them.
@@ -1105,7 +1114,8 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     for (var minute = 0; minute < 5; minute++) {
-      assertThatThrownBy(() -> protection.round(terms, seen)).isInstanceOf(StorageSystemException.class);
+      assertThatThrownBy(() -> protection.round(terms, seen))
+          .isInstanceOf(StorageSystemException.class);
       place.time.pass(Duration.ofMinutes(1));
     }
     assertThat(hooks).containsExactly("/bin/go");
@@ -1384,7 +1394,11 @@ class SnapshotSchedulerTest {
     assertThat(
             restores
                 .restoreFiles(
-                    host(), snapshot, List.of("/etc/passwd"), Path.of("/tmp/out"), ProgressMonitor.none())
+                    host(),
+                    snapshot,
+                    List.of("/etc/passwd"),
+                    Path.of("/tmp/out"),
+                    ProgressMonitor.none())
                 .copied())
         .containsExactly("/tmp/out/passwd");
     assertThat(
@@ -1409,12 +1423,15 @@ class SnapshotSchedulerTest {
     var dry =
         new SnapshotOperations(place.changes().dryRun(true), place.recorder(), "uid:0", "local");
     assertThat(
-            dry.restoreFiles(host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()).copied())
+            dry.restoreFiles(
+                    host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none())
+                .copied())
         .isEmpty();
     var gone = system.inventory().volume("vg0/home-as-it-was").orElseThrow();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
-    assertThatThrownBy(
-            () -> restores.restoreFiles(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
+    assertThatThrownBy(() ->
+            restores.restoreFiles(
+                host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThat(place.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);

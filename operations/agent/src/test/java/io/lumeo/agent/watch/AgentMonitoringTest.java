@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
-import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -17,10 +17,10 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
@@ -89,7 +89,10 @@ class AgentMonitoringTest {
           host.poolUsedBytes += HostFixture.GIB;
           station.poll();
         }
-        assertThat(station.notifications()).singleElement().asString().contains("PoolFillingFast", "firing");
+        assertThat(station.notifications())
+            .singleElement()
+            .asString()
+            .contains("PoolFillingFast", "firing");
         for (var poll = 0; poll < 4 * minutes; poll++) {
           host.poolUsedBytes += 1 << 20;
           station.poll();
@@ -336,7 +339,8 @@ class AgentMonitoringTest {
   void slowVolumeAlerts() throws IOException, InterruptedException {
     try (var station =
         station(TOLD + "monitors: {limits: [{volumes: [{name: pg}], latency: 20ms}]}\n")) {
-      station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("pg")).with(HostFixture.thin("other")));
+      station.hosts.add(
+          HostFixture.host("db1").with(HostFixture.thin("pg")).with(HostFixture.thin("other")));
       for (var poll = 0; poll < 40; poll++) {
         station.counters.put("pg-uuid", counted(poll, 30));
         station.counters.put("other-uuid", counted(poll, 30));
@@ -419,8 +423,9 @@ class AgentMonitoringTest {
       assertThat(station.notifications())
           .singleElement()
           .asString()
-          .contains("Volume group vg0 on db1 has only 80 % of the free space needed for its next"
-              + " extension");
+          .contains(
+              "Volume group vg0 on db1 has only 80 % of the free space needed for its next"
+                  + " extension");
     }
   }
 
@@ -445,7 +450,8 @@ class AgentMonitoringTest {
       var snapshot =
           HostFixture.tagged(
               HostFixture.snapshot("a-1", "a-uuid", MonitoringHarness.START, 1),
-              SnapshotTags.of(new PolicyRunKey("nightly", MonitoringHarness.START), "a-uuid", new TreeSet<>()));
+              SnapshotTags.of(
+                  new PolicyRunKey("nightly", MonitoringHarness.START), "a-uuid", new TreeSet<>()));
       station.hosts.add(HostFixture.host("db1").with(snapshot));
       var task = RecurringTask.snapshot("nightly");
       station.runs.handledUpTo(task, "db1", station.now);
@@ -457,7 +463,10 @@ class AgentMonitoringTest {
       station.now = Instant.parse("2026-03-03T03:00:00Z");
       ran(station, task, RunRecord.Result.FAILED);
       station.poll();
-      assertThat(station.notifications()).singleElement().asString().doesNotContain("has not succeeded");
+      assertThat(station.notifications())
+          .singleElement()
+          .asString()
+          .doesNotContain("has not succeeded");
       station.now = Instant.parse("2026-03-03T15:30:00Z");
       station.poll();
       assertThat(station.notifications())
@@ -518,10 +527,14 @@ class AgentMonitoringTest {
       station.runs.selected(task, "web1", 1);
       station.now = MonitoringHarness.START.plus(Duration.ofDays(4));
       station.poll();
-      assertThat(station.notifications()).singleElement().asString().contains("Policy p on db1 has not");
+      assertThat(station.notifications())
+          .singleElement()
+          .asString()
+          .contains("Policy p on db1 has not");
       station.now = MonitoringHarness.START.plus(Duration.ofDays(10));
       station.polls(60);
-      assertThat(station.notifications().toString()).contains("resolved", "Policy p on db1 has not");
+      assertThat(station.notifications().toString())
+          .contains("resolved", "Policy p on db1 has not");
       station.now = MonitoringHarness.START.plus(Duration.ofDays(12));
       station.polls(3);
       assertThat(station.notifications()).isEmpty();
@@ -529,8 +542,7 @@ class AgentMonitoringTest {
   }
 
   @Test
-  void alertsPersistAfterRestartUntilFirstPoll()
-      throws IOException, InterruptedException {
+  void alertsPersistAfterRestartUntilFirstPoll() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       var down = HostFixture.host("db1");
       station.hosts.add(HostFixture.host("web1"));
@@ -543,7 +555,8 @@ class AgentMonitoringTest {
       assertThat(station.notifications()).isEmpty();
       station.hosts.add(down);
       station.polls(20);
-      assertThat(station.notifications().toString()).contains("resolved", "Host db1 is not responding");
+      assertThat(station.notifications().toString())
+          .contains("resolved", "Host db1 is not responding");
     }
   }
 
@@ -656,7 +669,9 @@ class AgentMonitoringTest {
                 """)) {
       var host = HostFixture.host("db1");
       host.metadataUsedBytes = HostFixture.GIB * 6 / 10;
-      host.with(HostFixture.ofPolicy(HostFixture.thinSnapshot("old", "home-uuid", MonitoringHarness.START), "no-more"));
+      host.with(
+          HostFixture.ofPolicy(
+              HostFixture.thinSnapshot("old", "home-uuid", MonitoringHarness.START), "no-more"));
       station.hosts.add(host);
       station.polls(62);
       assertThat(station.notifications().toString())
@@ -781,7 +796,8 @@ class AgentMonitoringTest {
     var port = freePort();
     try (var station = station("")) {
       station.configuration =
-          ConfigurationFixtures.by("hosts: [{name: db1, kind: lvm}]\nmetrics: {port: %d}\n".formatted(port));
+          ConfigurationFixtures.by(
+              "hosts: [{name: db1, kind: lvm}]\nmetrics: {port: %d}\n".formatted(port));
       station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
       station.audit.append(
           AuditEntry.of("policy:p", "schedule", "snapshot.create", AuditResult.DONE, "x")

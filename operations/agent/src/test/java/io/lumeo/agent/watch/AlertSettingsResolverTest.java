@@ -2,9 +2,9 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertRule.Step;
+import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.Configuration;
@@ -74,7 +74,10 @@ class AlertSettingsResolverTest {
   @Test
   void volumesHaveTheLimitsThatMonitorsSetForThem() {
     var host =
-        HostFixture.host("db1").with(HostFixture.thin("pg-data")).with(HostFixture.thin("scratch")).inventory(NOW);
+        HostFixture.host("db1")
+            .with(HostFixture.thin("pg-data"))
+            .with(HostFixture.thin("scratch"))
+            .inventory(NOW);
     var settings =
         AlertSettingsResolver.settings(
             ConfigurationFixtures.with(

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import java.util.List;
 
@@ -20,7 +20,8 @@ public final class ConfigurationFixtures {
   private ConfigurationFixtures() {}
 
   static Configuration by(String yaml) {
-    return switch (new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", yaml)))) {
+    return switch (new ConfigurationReader()
+        .read(List.of(new ConfigFileText("lumeo.yaml", yaml)))) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) -> throw new AssertionError(errors.toString());
     };

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.LvmHosts;
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.time.Instant;
@@ -48,7 +48,9 @@ class DiskStatsReaderTest {
     disks.read(setup, NOW);
     assertThat(host.executed()).isEqualTo(disks.commands(setup, true));
     disks.read(setup, NOW);
-    assertThat(host.executed()).extracting(HostCommand::program).containsExactly("cat", "dmsetup", "cat");
+    assertThat(host.executed())
+        .extracting(HostCommand::program)
+        .containsExactly("cat", "dmsetup", "cat");
     assertThat(host.executed()).endsWith(disks.commands(setup, false).getFirst());
     disks.read(setup, NOW.plusSeconds(60));
     assertThat(host.executed()).hasSize(5);
@@ -67,7 +69,8 @@ class DiskStatsReaderTest {
 
   @Test
   void errorsAreReported() {
-    assertFails(ScriptedCommandRunner.answering(any -> ScriptedCommandRunner.failure(1, "no")), "status 1");
+    assertFails(
+        ScriptedCommandRunner.answering(any -> ScriptedCommandRunner.failure(1, "no")), "status 1");
     assertFails(
         ScriptedCommandRunner.answering(any -> ScriptedCommandRunner.success("8 0 sda 1 2\n")),
         "is not as expected");
@@ -85,7 +88,8 @@ class DiskStatsReaderTest {
   }
 
   private void assertFails(ScriptedCommandRunner commands, String why) {
-    assertThatThrownBy(() -> disks.read(HostFixture.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
+    assertThatThrownBy(
+            () -> disks.read(HostFixture.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
         .isInstanceOf(StorageSystemException.class)
         .hasMessageContaining(why);
   }

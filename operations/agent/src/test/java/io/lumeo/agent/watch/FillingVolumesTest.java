@@ -3,14 +3,14 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.forecast.HostForecast;
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.state.StateDatabase;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,8 @@ class FillingVolumesTest {
   @BeforeEach
   void open() throws Exception {
     database = StateDatabase.open(directory.resolve("state.db"));
-    monitors = new HostMonitorRegistry(TimeSeriesStore.open(database), (host, inventoryAt) -> Map.of());
+    monitors =
+        new HostMonitorRegistry(TimeSeriesStore.open(database), (host, inventoryAt) -> Map.of());
   }
 
   @AfterEach
@@ -45,20 +46,23 @@ class FillingVolumesTest {
   }
 
   /// The alerts that stand when these are all that is known, after any time they must last.
-  private List<String> alerts(HostFixture host, Map<SeriesKey, List<TimeSeriesSample>> histories, String growth) {
+  private List<String> alerts(
+      HostFixture host, Map<SeriesKey, List<TimeSeriesSample>> histories, String growth) {
     List<GrowthSettings> rules = ConfigurationFixtures.with(growth).growth();
     var outlook = HostForecast.of(host.inventory(NOW), histories, Map.of(), Map.of(), rules, NOW);
     var seen =
         HostMetrics.of(
             monitors.status("db1").orElseThrow(),
             Optional.of(outlook),
-            new IopsBaselineJob(monitors, TimeSeriesStore.openReadOnly(database), java.time.ZoneOffset.UTC),
+            new IopsBaselineJob(
+                monitors, TimeSeriesStore.openReadOnly(database), java.time.ZoneOffset.UTC),
             List.of(),
             rules,
             NOW);
     var settings = AlertSettings.defaults();
     var first = AlertEvaluator.evaluate(AlertState.empty(), seen, settings, NOW);
-    var later = AlertEvaluator.evaluate(first.state(), seen, settings, NOW.plus(Duration.ofHours(1)));
+    var later =
+        AlertEvaluator.evaluate(first.state(), seen, settings, NOW.plus(Duration.ofHours(1)));
     return later.firing().stream()
         .map(notice -> notice.alert().rule() + " " + notice.severity().label())
         .toList();
@@ -79,14 +83,16 @@ class FillingVolumesTest {
         .with(HostFixture.snapshot("srv-1", "srv-uuid", NOW.minus(Duration.ofDays(2)), storeBytes));
   }
 
-  private static Map<SeriesKey, List<TimeSeriesSample>> days(SeriesMetric measure, String uuid, double perDay) {
+  private static Map<SeriesKey, List<TimeSeriesSample>> days(
+      SeriesMetric measure, String uuid, double perDay) {
     var now = measure == SeriesMetric.DATA_USED ? 1 : 8;
     var samples = new ArrayList<TimeSeriesSample>();
     for (var hour = 30 * 24; hour >= 0; hour--) {
       var used = now - perDay * hour / 24;
       // The store is as old as its snapshot.
       if (used >= 0) {
-        samples.add(new TimeSeriesSample(NOW.minus(Duration.ofHours(hour)), used * HostFixture.GIB));
+        samples.add(
+            new TimeSeriesSample(NOW.minus(Duration.ofHours(hour)), used * HostFixture.GIB));
       }
     }
     return Map.of(new SeriesKey("db1", uuid, measure), samples);
@@ -110,7 +116,10 @@ class FillingVolumesTest {
                 ""))
         .containsExactly("FileSystemFullSoon warning");
     assertThat(
-            alerts(host(8 * HostFixture.GIB, HostFixture.GIB), days(SeriesMetric.DATA_USED, "srv-1-uuid", 1.2), ""))
+            alerts(
+                host(8 * HostFixture.GIB, HostFixture.GIB),
+                days(SeriesMetric.DATA_USED, "srv-1-uuid", 1.2),
+                ""))
         .containsExactly("SnapshotStoreFullSoon warning");
   }
 

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.BlockDeviceMapping;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.LvmHosts;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
@@ -10,24 +10,24 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.SamplePoolTraits;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -89,7 +89,8 @@ public final class HostFixture {
   /// The same as a snapshot that a policy has made.
   public static Volume ofPolicy(Volume volume, String policy, String... moreTags) {
     var tags =
-        new TreeSet<>(SnapshotTags.of(new PolicyRunKey(policy, Instant.EPOCH), "x", new TreeSet<>()));
+        new TreeSet<>(
+            SnapshotTags.of(new PolicyRunKey(policy, Instant.EPOCH), "x", new TreeSet<>()));
     tags.addAll(List.of(moreTags));
     return volume.withTags(new TreeSet<>(tags));
   }
@@ -165,7 +166,9 @@ public final class HostFixture {
         false,
         null,
         HealthStatus.ok(),
-        made == null ? EnumSet.noneOf(StorageCapability.class) : EnumSet.of(StorageCapability.TRASH));
+        made == null
+            ? EnumSet.noneOf(StorageCapability.class)
+            : EnumSet.of(StorageCapability.TRASH));
   }
 
   public static Volume tagged(Volume volume, Set<String> tags) {
@@ -241,7 +244,11 @@ public final class HostFixture {
   ManagedHost setup(CommandRunner commands, Optional<BlockDeviceMapping> devices) {
     var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
     return new ManagedHost(
-        settings, new StubSystem(name, spaces, problems, isInventoryCheap), commands, false, devices);
+        settings,
+        new StubSystem(name, spaces, problems, isInventoryCheap),
+        commands,
+        false,
+        devices);
   }
 
   static CommandRunner nothing() {
@@ -259,7 +266,8 @@ public final class HostFixture {
     @Override
     public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
       if (spaces == null) {
-        throw new StorageSystemException.CommandFailed("thin_ls on %s is not there".formatted(name));
+        throw new StorageSystemException.CommandFailed(
+            "thin_ls on %s is not there".formatted(name));
       }
       return spaces;
     }

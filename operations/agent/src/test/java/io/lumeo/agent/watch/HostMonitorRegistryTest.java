@@ -3,14 +3,14 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.SampleResolution;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.health.HealthStatus;
 import java.nio.file.Path;

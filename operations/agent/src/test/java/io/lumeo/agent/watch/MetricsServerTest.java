@@ -2,8 +2,8 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.alerts.metrics.MetricsPage;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -11,8 +11,8 @@ import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.forecasts.DiskCounters;
@@ -70,7 +70,8 @@ final class MonitoringHarness implements AutoCloseable {
     open();
   }
 
-  /// The two hosts of [ConfigurationFixtures], state in the test's directory, and what else is said.
+  /// The two hosts of [ConfigurationFixtures], state in the test's directory, and what else is
+  /// said.
   Configuration configured(String yaml) {
     return ConfigurationFixtures.with("state: %s\n%s".formatted(directory, yaml));
   }
@@ -175,10 +176,7 @@ final class MonitoringHarness implements AutoCloseable {
   }
 
   PeriodicJob duty(String name) {
-    return watch.jobs().stream()
-        .filter(duty -> duty.name().equals(name))
-        .findFirst()
-        .orElseThrow();
+    return watch.jobs().stream().filter(duty -> duty.name().equals(name)).findFirst().orElseThrow();
   }
 
   /// What was told since this was last asked.

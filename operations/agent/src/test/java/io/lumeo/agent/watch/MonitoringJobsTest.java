@@ -3,10 +3,10 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.DiskCounters;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,7 +61,8 @@ class MonitoringJobsTest {
       samples.rollUp(NOW);
       var counters = new HashMap<String, DiskCounters>();
       var monitors = new HostMonitorRegistry(samples, (host, inventoryAt) -> Map.copyOf(counters));
-      var host = HostFixture.host("db1").with(HostFixture.thin("data")).with(HostFixture.thin("new"));
+      var host =
+          HostFixture.host("db1").with(HostFixture.thin("data")).with(HostFixture.thin("new"));
       for (var look = 0; look <= 8; look++) {
         counters.put(
             "data-uuid",

@@ -27,6 +27,7 @@ class OverProvisioningGuardTest {
   @Test
   void aGrowingVolumeCountsInItsOwnDataPool() {
     assertThat(admits(new Change.ExtendVolume("db", 1900, Change.FileSystemResize.LEAVE))).isTrue();
-    assertThat(admits(new Change.ExtendVolume("db", 2100, Change.FileSystemResize.LEAVE))).isFalse();
+    assertThat(admits(new Change.ExtendVolume("db", 2100, Change.FileSystemResize.LEAVE)))
+        .isFalse();
   }
 }

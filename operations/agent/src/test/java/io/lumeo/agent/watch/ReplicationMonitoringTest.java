@@ -4,8 +4,8 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static io.lumeo.agent.AgentFixture.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.RecurringTask;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;

@@ -6,8 +6,8 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunRecord;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -186,7 +186,8 @@ class ReportSchedulerTest {
               - {name: short, schedule: '@daily', content: [growth], hosts: [db1]}
             """)) {
       var host = HostFixture.host("db1").with(HostFixture.thin("data"));
-      host.with(HostFixture.thick("old")).with(HostFixture.snapshot("old-1", "old-uuid", station.now, 1));
+      host.with(HostFixture.thick("old"))
+          .with(HostFixture.snapshot("old-1", "old-uuid", station.now, 1));
       host.poolUsedBytes = 95 * HostFixture.GIB;
       station.hosts.add(host);
       station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
@@ -294,7 +295,8 @@ class ReportSchedulerTest {
           .contains("Snapshots of p")
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
           .containsPattern("a-3 \\| goes next \\| day .* is past the 2 daily");
-      assertThat(HtmlReport.render(report)).contains("to be deleted", "is past the 2 daily that are kept");
+      assertThat(HtmlReport.render(report))
+          .contains("to be deleted", "is past the 2 daily that are kept");
     }
   }
 
@@ -344,7 +346,8 @@ class ReportSchedulerTest {
             .withTargets(List.of("data-uuid", "gone-uuid"), ""));
   }
 
-  private static void trimmed(MonitoringHarness station, String host, long bytes) throws IOException {
+  private static void trimmed(MonitoringHarness station, String host, long bytes)
+      throws IOException {
     station.audit.append(
         AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
             .withSystem(host)

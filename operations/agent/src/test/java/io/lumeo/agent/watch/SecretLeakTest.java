@@ -2,8 +2,8 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunRecord;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
@@ -36,7 +36,8 @@ class SecretLeakTest {
     log.addHandler(listener);
     log.setLevel(Level.ALL);
     try (var receiver = RecordingPingServer.open();
-        var station = new MonitoringHarness(Files.createDirectory(directory.resolve("state")), "")) {
+        var station =
+            new MonitoringHarness(Files.createDirectory(directory.resolve("state")), "")) {
       receiver.echoes = true;
       station.configuration = station.configured(yaml(receiver.address()));
       var host = HostFixture.host("db1");

@@ -44,7 +44,8 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
   }
 
   /// The headers of a JSON request, with the bearer token if there is one.
-  Map<String, String> headers(String channel, Optional<SecretSource> token) throws DeliveryException {
+  Map<String, String> headers(String channel, Optional<SecretSource> token)
+      throws DeliveryException {
     var headers = new LinkedHashMap<>(Map.of("Content-Type", "application/json"));
     if (token.isPresent()) {
       headers.put("Authorization", "Bearer " + read(channel, token.get()).reveal());

@@ -52,7 +52,8 @@ public record DeliveryAttempt(
       return new DeliveryAttempt(channel, message, attempt, now, Result.DELIVERED, "");
     } catch (DeliveryException e) {
       var result = e.isPermanent() || attempt > retries ? Result.GIVEN_UP : Result.DELAYED;
-      return new DeliveryAttempt(channel, message, attempt, now, result, String.valueOf(e.getMessage()));
+      return new DeliveryAttempt(
+          channel, message, attempt, now, result, String.valueOf(e.getMessage()));
     }
   }
 

@@ -1,8 +1,8 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.AlertMessage;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertText;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -49,6 +49,7 @@ public interface NotificationChannel {
             List.of("No action is required."));
     var notice = AlertNotification.info("Test", Map.of("channel", name()), text, now);
     var message = new AlertMessage("test-" + now.toEpochMilli(), now, List.of(notice));
-    return DeliveryAttempt.attempt(name(), message.id(), 1, 0, now, now, () -> deliver(message, context));
+    return DeliveryAttempt.attempt(
+        name(), message.id(), 1, 0, now, now, () -> deliver(message, context));
   }
 }

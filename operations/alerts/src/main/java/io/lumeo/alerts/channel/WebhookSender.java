@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// @param deadline for one request, from the name lookup to the status
 /// @param tls null for the JVM's trust store
 public record WebhookSender(
-    AddressFilter rule, Duration deadline, @Nullable SSLContext tls, HttpClient.HostResolver resolver) {
+    AddressFilter rule,
+    Duration deadline,
+    @Nullable SSLContext tls,
+    HttpClient.HostResolver resolver) {
   /// A sender that resolves and trusts as this machine does.
   public static WebhookSender withTimeout(Duration deadline, AddressFilter rule) {
     return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);
@@ -93,18 +96,19 @@ public record WebhookSender(
       case ForbiddenAddressException _ ->
           DeliveryException.permanent(
               ("%s resolves to the private or local address %s; if this is intended, allow"
-                  + " private addresses for this channel")
+                      + " private addresses for this channel")
                   .formatted(endpoint, cause.getMessage()));
       case UnknownHostException _ ->
-          DeliveryException.temporary(
-              "cannot resolve host %s".formatted(address.getHost()));
+          DeliveryException.temporary("cannot resolve host %s".formatted(address.getHost()));
       case SocketTimeoutException _ ->
           DeliveryException.temporary(
               "%s did not respond within %d ms".formatted(endpoint, deadline.toMillis()));
       case SSLException _ ->
-          DeliveryException.temporary("TLS with %s failed: %s".formatted(endpoint, cause.getMessage()));
+          DeliveryException.temporary(
+              "TLS with %s failed: %s".formatted(endpoint, cause.getMessage()));
       default ->
-          DeliveryException.temporary("sending to %s failed: %s".formatted(endpoint, cause.getMessage()));
+          DeliveryException.temporary(
+              "sending to %s failed: %s".formatted(endpoint, cause.getMessage()));
     };
   }
 

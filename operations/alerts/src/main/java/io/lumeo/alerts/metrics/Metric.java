@@ -27,8 +27,7 @@ public enum Metric {
   THIN_POOL_METADATA_SIZE_BYTES("host vg pool", "Size of the pool's metadata."),
   THIN_POOL_METADATA_USED_BYTES("host vg pool", "The pool's metadata in use."),
   THIN_POOL_METADATA_NEEDED_BYTES(
-      "host vg pool",
-      "Projected metadata usage when the pool's data is full at its current size."),
+      "host vg pool", "Projected metadata usage when the pool's data is full at its current size."),
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),
   THIN_POOL_VIRTUAL_BYTES(
       "host vg pool scope",
@@ -38,14 +37,14 @@ public enum Metric {
       "host vg pool",
       "1 if the pool should auto-extend but is not configured or monitored for it."),
   THIN_POOL_EXTENSION_OVER_LIMIT(
-      "host vg pool", "1 if the pool's next auto-extension would exceed the limits of its growth rule."),
+      "host vg pool",
+      "1 if the pool's next auto-extension would exceed the limits of its growth rule."),
   THIN_POOL_TIME_TO_FULL_SECONDS(
       Type.SUMMARY,
       "host vg pool resource",
       "Forecast time until the pool is full, by quantile; +Inf for never."),
   THIN_POOL_BURN_TIME_TO_FULL_SECONDS(
-      "host vg pool",
-      "Time until the pool is full at the current rate; +Inf for never."),
+      "host vg pool", "Time until the pool is full at the current rate; +Inf for never."),
   LV_INFO(Type.INFO, "host vg pool lv uuid kind origin", "The volume's identity."),
   LV_SIZE_BYTES("host vg pool lv", "Size of the volume."),
   LV_MAPPED_BYTES("host vg pool lv", "Mapped space of a thin volume, including shared blocks."),
@@ -76,14 +75,15 @@ public enum Metric {
   VOLUME_READ_BYTES_PER_SECOND("host vg pool lv", "Read bandwidth of the volume."),
   VOLUME_WRITE_BYTES_PER_SECOND("host vg pool lv", "Write bandwidth of the volume."),
   VOLUME_IOPS_DROP_RATIO(
-      "host vg pool lv",
-      "Drop in IOPS of a busy volume relative to its baseline, 0 to 1."),
+      "host vg pool lv", "Drop in IOPS of a busy volume relative to its baseline, 0 to 1."),
   VOLUME_LATENCY_SECONDS("host vg pool lv", "Mean time of an operation on the volume."),
-  POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS("host policy", "Time of the policy's last fully successful run."),
-  POLICY_OVERDUE("host policy", "1 if the last successful run is older than 1.5 periods plus the grace period."),
+  POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS(
+      "host policy", "Time of the policy's last fully successful run."),
+  POLICY_OVERDUE(
+      "host policy",
+      "1 if the last successful run is older than 1.5 periods plus the grace period."),
   POLICY_VOLUMES("policy", "Volumes that the policy selects, on all hosts together."),
-  GROWTH_RULE_OBJECTS(
-      "rule", "Pools and volumes that the growth rule selects, across all hosts."),
+  GROWTH_RULE_OBJECTS("rule", "Pools and volumes that the growth rule selects, across all hosts."),
   POLICY_FAILED("host policy", "1 if the policy's last run failed fully or partly."),
   POLICY_SNAPSHOTS("host policy", "Snapshots that the policy keeps."),
   SNAPSHOTS_LEFT_BEHIND(

@@ -1,9 +1,9 @@
 package io.lumeo.alerts.metrics;
 
-import io.lumeo.alerts.MetricExpression;
-import io.lumeo.alerts.MetricUnit;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.MetricExpression;
+import io.lumeo.alerts.MetricUnit;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -88,7 +88,8 @@ public final class StorageMetrics {
   private static MetricSample observation(Inventory inventory, Problem problem) {
     var rule = BuiltInAlertRules.of(problem.code());
 
-    if (rule.quantity() != MetricUnit.FLAG || !(rule.measure() instanceof MetricExpression.Gauge flag)) {
+    if (rule.quantity() != MetricUnit.FLAG
+        || !(rule.measure() instanceof MetricExpression.Gauge flag)) {
       throw new IllegalArgumentException(
           "%s is a metric rule and cannot be raised by a health check".formatted(rule.name()));
     }
@@ -211,7 +212,9 @@ public final class StorageMetrics {
     addSample(
         Metric.VG_MISSING_PVS,
         labels,
-        Math.max(missingDevices(group.uuid()), DisplayStatus.of(group.health()) == DisplayStatus.OK ? 0 : 1));
+        Math.max(
+            missingDevices(group.uuid()),
+            DisplayStatus.of(group.health()) == DisplayStatus.OK ? 0 : 1));
     inventory.pools().stream()
         .filter(pool -> group.uuid().equals(pool.parent()))
         .mapToLong(StorageMetrics::nextStepBytes)
@@ -246,7 +249,8 @@ public final class StorageMetrics {
       addSample(Metric.THIN_POOL_METADATA_USED_BYTES, labels, metadata.usedBytes());
     }
     addSample(Metric.THIN_POOL_CHUNK_SIZE_BYTES, labels, pool.unitBytes());
-    addSample(Metric.THIN_POOL_VIRTUAL_BYTES, with(labels, "scope", "all"), virtualBytes(pool, true));
+    addSample(
+        Metric.THIN_POOL_VIRTUAL_BYTES, with(labels, "scope", "all"), virtualBytes(pool, true));
     addSample(
         Metric.THIN_POOL_VIRTUAL_BYTES,
         with(labels, "scope", "no_snapshots"),
@@ -254,10 +258,14 @@ public final class StorageMetrics {
     var state = state(pool);
     for (var each : POOL_STATES) {
       var flag = Metric.THIN_POOL_STATE.of(with(labels, "state", each), each.equals(state));
-      samples.add(flag.withSubject(subject).because(each.equals(state) ? pool.health().reason() : ""));
+      samples.add(
+          flag.withSubject(subject).because(each.equals(state) ? pool.health().reason() : ""));
     }
     var rule = pool.autoExtend();
-    addSample(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, labels, rule != null && !rule.monitored() ? 1 : 0);
+    addSample(
+        Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED,
+        labels,
+        rule != null && !rule.monitored() ? 1 : 0);
   }
 
   private double virtualBytes(Pool pool, boolean withSnapshots) {
@@ -308,7 +316,8 @@ public final class StorageMetrics {
     subject = volume.uuid();
     var kind = volume.kind().name().toLowerCase(Locale.ROOT);
     var origin = Objects.requireNonNullElse(volume.origin(), "");
-    addSample(Metric.LV_INFO, with(labels, "uuid", volume.uuid(), "kind", kind, "origin", origin), 1);
+    addSample(
+        Metric.LV_INFO, with(labels, "uuid", volume.uuid(), "kind", kind, "origin", origin), 1);
     addSample(Metric.LV_SIZE_BYTES, labels, volume.sizeBytes());
     var createdAt = volume.createdAt();
     if (volume.isSnapshot() && createdAt != null) {
@@ -328,7 +337,10 @@ public final class StorageMetrics {
       }
     }
     if (isClassic) {
-      addSample(Metric.SNAPSHOT_INVALID, labels, volume.health().state() == HealthStatus.State.INVALID ? 1 : 0);
+      addSample(
+          Metric.SNAPSHOT_INVALID,
+          labels,
+          volume.health().state() == HealthStatus.State.INVALID ? 1 : 0);
     }
     var fileSystem = volume.fileSystem();
     if (fileSystem != null && fileSystem.usage() != null && fileSystem.mountPoint() != null) {

@@ -3,9 +3,9 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.alerts.AlertFixtures;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.RecordingHttpServer;
-import io.lumeo.alerts.AlertFixtures;
 import io.lumeo.alerts.channel.ProgramRunner.ExitResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,8 @@ class LocalChannelsTest {
           given.add(new String(input, StandardCharsets.UTF_8));
           return new ExitResult(0, "");
         };
-    channel.deliver(AlertFixtures.firing("$(reboot)"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
+    channel.deliver(
+        AlertFixtures.firing("$(reboot)"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
     assertThat(channel.name()).isEqualTo("script");
     assertThat(given.subList(0, 2)).containsExactly("/usr/local/bin/tell", "--ops");
     assertThat(AlertFixtures.json(given.get(2)).at("/alerts/0/labels/lv").stringValue())
@@ -92,7 +93,8 @@ class LocalChannelsTest {
           return ending;
         };
     new CommandChannel("script", List.of("/bin/tell"), Duration.ofSeconds(30))
-        .deliver(AlertFixtures.firing("snap"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
+        .deliver(
+            AlertFixtures.firing("snap"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
   }
 
   @Test

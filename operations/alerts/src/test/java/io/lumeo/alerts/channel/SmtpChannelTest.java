@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
-import io.lumeo.alerts.TestCertificate;
-import io.lumeo.alerts.AlertMessage;
 import io.lumeo.alerts.AlertFixtures;
+import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.TestCertificate;
 import io.lumeo.alerts.channel.SmtpChannel.Security;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.internet.MimeMessage;
@@ -135,7 +135,8 @@ class SmtpChannelTest {
     var channel = start("smtp", Security.NONE, null, null);
     send(channel, AlertFixtures.firing(hostile));
     channel.send(
-        new Email("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"), AlertFixtures.CONTEXT);
+        new Email("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"),
+        AlertFixtures.CONTEXT);
     for (var letter : server.getReceivedMessages()) {
       assertThat(letter.getHeader("Bcc")).isNull();
       assertThat(letter.getHeader("X")).isNull();
@@ -248,7 +249,8 @@ class SmtpChannelTest {
   @Test
   void aServerThatIsNotTrustedGetsNothing() {
     var untrusting = start("smtps", Security.TLS, "lumeo", PASSWORD);
-    assertThatThrownBy(() -> untrusting.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
+    assertThatThrownBy(
+            () -> untrusting.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
         .isInstanceOf(DeliveryException.class);
     assertThat(server.getReceivedMessages()).isEmpty();
   }

@@ -3,10 +3,10 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.alerts.AlertFixtures;
 import io.lumeo.alerts.AlertMessage;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.RecordingHttpServer;
-import io.lumeo.alerts.AlertFixtures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,7 +51,8 @@ class WebhookChannelTest {
 
   @Test
   void theSignatureIsTheOneThatTheReceiverComputes() throws Exception {
-    channel("/hook?x=1", WebhookFormat.GENERIC).deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
+    channel("/hook?x=1", WebhookFormat.GENERIC)
+        .deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
     var request = receiver.only();
     assertThat(request.method()).isEqualTo("POST");
     assertThat(request.path()).isEqualTo("/hook?x=1");
@@ -63,7 +64,8 @@ class WebhookChannelTest {
     mac.init(new SecretKeySpec("sesame".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
     var expected =
         mac.doFinal(
-            (AlertFixtures.AT.getEpochSecond() + "." + request.body()).getBytes(StandardCharsets.UTF_8));
+            (AlertFixtures.AT.getEpochSecond() + "." + request.body())
+                .getBytes(StandardCharsets.UTF_8));
     assertThat(signature).endsWith(HexFormat.of().formatHex(expected));
   }
 
@@ -102,8 +104,10 @@ class WebhookChannelTest {
 
   @Test
   void ntfyGetsItsTopicFromTheAddress() throws Exception {
-    channel("/my-topic", WebhookFormat.NTFY).deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
-    channel("/my-topic", WebhookFormat.NTFY).deliver(AlertFixtures.resolved("snap"), AlertFixtures.CONTEXT);
+    channel("/my-topic", WebhookFormat.NTFY)
+        .deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT);
+    channel("/my-topic", WebhookFormat.NTFY)
+        .deliver(AlertFixtures.resolved("snap"), AlertFixtures.CONTEXT);
     assertThat(receiver.requests.getFirst().path()).isEqualTo("/");
     var json = AlertFixtures.json(receiver.requests.getFirst().body());
     assertThat(json.get("topic").stringValue()).isEqualTo("my-topic");
@@ -117,7 +121,8 @@ class WebhookChannelTest {
   @Test
   void namesCannotMentionChatUsers() throws Exception {
     channel("/", WebhookFormat.SLACK).deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
-    channel("/", WebhookFormat.DISCORD).deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
+    channel("/", WebhookFormat.DISCORD)
+        .deliver(AlertFixtures.firing(HOSTILE), AlertFixtures.CONTEXT);
     var slack = AlertFixtures.json(receiver.requests.getFirst().body()).get("text").stringValue();
     assertThat(slack).contains("&lt;!everyone&gt; @everyone &amp;").doesNotContain("<");
     var discord = AlertFixtures.json(receiver.requests.getLast().body());
@@ -130,7 +135,9 @@ class WebhookChannelTest {
   void everyShapeIsJsonHoweverLongAndHostile(WebhookFormat shape) throws Exception {
     var notices = new AlertNotification[100];
     for (var i = 0; i < notices.length; i++) {
-      notices[i] = AlertFixtures.notice(AlertNotification.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
+      notices[i] =
+          AlertFixtures.notice(
+              AlertNotification.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
     }
     channel("/t", shape).deliver(AlertFixtures.message(notices), AlertFixtures.CONTEXT);
     var json = AlertFixtures.json(receiver.only().body());
@@ -163,8 +170,8 @@ class WebhookChannelTest {
         .hasMessageContaining("127.0.0.1:" + receiver.port())
         .hasMessageNotContaining("secret-part")
         .hasMessageNotContaining("sesame")
-        .satisfies(
-            failure -> assertThat(((DeliveryException) failure).isPermanent()).isEqualTo(permanent));
+        .satisfies(failure ->
+            assertThat(((DeliveryException) failure).isPermanent()).isEqualTo(permanent));
     assertThat(receiver.requests).hasSize(1);
   }
 

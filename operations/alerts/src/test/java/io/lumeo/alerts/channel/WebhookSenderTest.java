@@ -3,8 +3,8 @@ package io.lumeo.alerts.channel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.TestCertificate;
 import io.lumeo.alerts.RecordingHttpServer;
+import io.lumeo.alerts.TestCertificate;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -82,8 +82,9 @@ class WebhookSenderTest {
       var sender = WebhookSender.withTimeout(SOON, AddressFilter.PUBLIC_ONLY);
       assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
           .isInstanceOf(DeliveryException.class)
-          .hasMessageContaining("resolves to the private or local address 127.0.0.1; if this is intended,"
-              + " allow private");
+          .hasMessageContaining(
+              "resolves to the private or local address 127.0.0.1; if this is intended,"
+                  + " allow private");
       assertThat(receiver.requests).isEmpty();
     }
   }
@@ -265,7 +266,8 @@ class WebhookSenderTest {
 
   @Test
   void anAnswerWithoutAnEndIsAFailure() {
-    assertThatThrownBy(() -> postAnswered("x".repeat(100_000))).isInstanceOf(DeliveryException.class);
+    assertThatThrownBy(() -> postAnswered("x".repeat(100_000)))
+        .isInstanceOf(DeliveryException.class);
   }
 
   private static void postAnswered(String answer) throws Exception {

@@ -2,11 +2,11 @@ package io.lumeo.alerts.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.AlertEvaluator;
-import io.lumeo.alerts.InventoryFixtures;
 import io.lumeo.alerts.EvaluatorHarness;
+import io.lumeo.alerts.InventoryFixtures;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -84,10 +84,14 @@ class StorageMetricsTest {
   void aPoolThatRepeatsAnotherIsNotWarnedOfAgain() {
     var host = InventoryFixtures.db1();
     var whole = host.pool("lumeo-uuid").orElseThrow();
-    var traits = JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.SpaceSharing.ALL_SPACE);
-    var part = JsonRecordMapper.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
+    var traits =
+        JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.SpaceSharing.ALL_SPACE);
+    var part =
+        JsonRecordMapper.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
 
-    assertThat(StorageMetrics.of(JsonRecordMapper.with(host, "pools", List.of(whole, part)), List.of(), NOW))
+    assertThat(
+            StorageMetrics.of(
+                JsonRecordMapper.with(host, "pools", List.of(whole, part)), List.of(), NOW))
         .extracting(MetricSample::subject)
         .contains("lumeo-uuid")
         .doesNotContain("part");
@@ -181,7 +185,8 @@ class StorageMetricsTest {
     assertThat(ones).containsExactly(state);
     assertThat(seen)
         .contains(
-            MetricSample.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1).withSubject("pool-uuid"),
+            MetricSample.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1)
+                .withSubject("pool-uuid"),
             MetricSample.of(
                     "lumeo_vg_missing_pvs", Map.of("host", "db1", "vg", "vg0"), missing ? 1 : 0)
                 .withSubject("vg-uuid"));
@@ -197,7 +202,10 @@ class StorageMetricsTest {
             Map.of("uuid", "other", "origin", "data-uuid")));
 
     assertThat(
-            StorageMetrics.of(JsonRecordMapper.with(host, "volumes", volumes), List.of(), InventoryFixtures.TAKEN))
+            StorageMetrics.of(
+                JsonRecordMapper.with(host, "volumes", volumes),
+                List.of(),
+                InventoryFixtures.TAKEN))
         .filteredOn(one -> one.metric().equals(Metric.LV_SIZE_BYTES.id()))
         .map(one -> one.labels().get("lv"))
         .doesNotHaveDuplicates()

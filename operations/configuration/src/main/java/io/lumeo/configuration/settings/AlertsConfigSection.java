@@ -1,20 +1,20 @@
 package io.lumeo.configuration.settings;
 
+import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.MetricUnit;
-import io.lumeo.alerts.AlertRule;
-import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.Silence;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
+import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
-import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.configuration.syntax.YamlNode;
 import io.lumeo.problem.ProblemCode;
@@ -46,15 +46,24 @@ public final class AlertsConfigSection {
 
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{[a-z_]+}(/\\{[a-z_]+})?");
 
-  private static final ConfigScalarType<String> CHANNEL = ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL);
+  private static final ConfigScalarType<String> CHANNEL =
+      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL);
 
   private static final ConfigSection<Silence> SILENCE =
-      ConfigSection.of(Silence.class, "silence", "A period during which matching alerts are not sent")
+      ConfigSection.of(
+              Silence.class, "silence", "A period during which matching alerts are not sent")
           .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
           .withDefault("object", ConfigTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
-          .withDefault("rule", ConfigTypes.GLOB.withValidator(AlertsConfigSection::checkRule), "'*'", "rule name or pattern")
+          .withDefault(
+              "rule",
+              ConfigTypes.GLOB.withValidator(AlertsConfigSection::checkRule),
+              "'*'",
+              "rule name or pattern")
           .optional("from", ConfigTypes.TIMESTAMP, "the start time (default: immediately)")
-          .required("until", ConfigTypes.TIMESTAMP, "the end time; required, so that a silence cannot be forgotten")
+          .required(
+              "until",
+              ConfigTypes.TIMESTAMP,
+              "the end time; required, so that a silence cannot be forgotten")
           .required("author", ConfigTypes.TEXT, "the author of the silence")
           .required("reason", ConfigTypes.TEXT, "the reason for the silence")
           .computed("id", _ -> "configuration")
@@ -63,7 +72,8 @@ public final class AlertsConfigSection {
           .withCheck(AlertsConfigSection::checkEnd);
 
   public static final ConfigSection<AlertSettings> SECTION =
-      new ConfigSection<>("alerts", "Alert rules, routing and silences", AlertsConfigSection::settings)
+      new ConfigSection<>(
+              "alerts", "Alert rules, routing and silences", AlertsConfigSection::settings)
           .list("channels", CHANNEL, "the names of the channels that receive alerts")
           .withDefault(
               "repeat",
@@ -82,7 +92,8 @@ public final class AlertsConfigSection {
     var table = values.get("rules", RuleTable.class);
     var silences = new ArrayList<Silence>();
     for (var silence : values.list("silences", Silence.class)) {
-      silences.add(JsonRecordMapper.with(silence, "id", silence.id() + "-" + (silences.size() + 1)));
+      silences.add(
+          JsonRecordMapper.with(silence, "id", silence.id() + "-" + (silences.size() + 1)));
     }
     return new AlertSettings(
         table.rules(),
@@ -101,7 +112,9 @@ public final class AlertsConfigSection {
       var id = rule.code().id();
       var description = PLACEHOLDER.matcher(rule.plainTitle()).replaceAll("…");
       rules.optional(
-          id, levels(rule).isEmpty() ? plain : rule("rule-" + id, description, Optional.of(rule)), description);
+          id,
+          levels(rule).isEmpty() ? plain : rule("rule-" + id, description, Optional.of(rule)),
+          description);
     }
     return rules;
   }
@@ -132,7 +145,8 @@ public final class AlertsConfigSection {
   /// The keys of one rule. Their values are applied by [#table], which knows the rule.
   ///
   /// @param graded the rule, if it has levels
-  private static ConfigSection<ConfigValues> rule(String name, String description, Optional<AlertRule> graded) {
+  private static ConfigSection<ConfigValues> rule(
+      String name, String description, Optional<AlertRule> graded) {
     var section =
         new ConfigSection<ConfigValues>(name, description, values -> values)
             .withDefault("enabled", ConfigTypes.BOOLEAN, "true", "whether the rule is evaluated");
@@ -141,7 +155,8 @@ public final class AlertsConfigSection {
       section.withCheck(values -> checkLevels(rule, values));
     });
     return section
-        .optional("for", ConfigTypes.DURATION, "how long the condition must last before the alert fires")
+        .optional(
+            "for", ConfigTypes.DURATION, "how long the condition must last before the alert fires")
         .withDefault(
             "channels",
             ConfigListType.of(CHANNEL),
@@ -160,14 +175,23 @@ public final class AlertsConfigSection {
     return levels;
   }
 
-  private static void addLevel(ConfigSection<?> section, AlertRule rule, String key, double defaultLevel) {
+  private static void addLevel(
+      ConfigSection<?> section, AlertRule rule, String key, double defaultLevel) {
     var falls = rule.direction() == AlertRule.Direction.BELOW;
     if (rule.quantity() == MetricUnit.RATIO) {
-      var description = (falls ? "the remaining percentage that triggers severity " : "the usage that triggers severity ") + key;
+      var description =
+          (falls
+                  ? "the remaining percentage that triggers severity "
+                  : "the usage that triggers severity ")
+              + key;
       var share = ConfigTypes.percentage(1, 100).map(percent -> percent / 100.0);
       section.withDefault(key, share, text(rule, defaultLevel), description);
     } else {
-      var description = (falls ? "the remaining time that triggers severity " : "the duration that triggers severity ") + key;
+      var description =
+          (falls
+                  ? "the remaining time that triggers severity "
+                  : "the duration that triggers severity ")
+              + key;
       var seconds = ConfigTypes.DURATION.map(time -> time.toMillis() / 1000.0);
       section.withDefault(key, seconds, text(rule, defaultLevel), description);
     }
@@ -220,11 +244,13 @@ public final class AlertsConfigSection {
         .collect(Collectors.joining());
   }
 
-  private static void checkRule(Glob glob, YamlNode.Scalar yaml, String path, ConfigParseContext context)
+  private static void checkRule(
+      Glob glob, YamlNode.Scalar yaml, String path, ConfigParseContext context)
       throws InvalidConfigValueException {
     var ids = ProblemCode.alerts().stream().map(ProblemCode::id).toList();
     if (ids.stream().noneMatch(glob::matches)) {
-      throw new InvalidConfigValueException("is not a known rule" + ConfigErrorText.suggestion(glob.text(), ids));
+      throw new InvalidConfigValueException(
+          "is not a known rule" + ConfigErrorText.suggestion(glob.text(), ids));
     }
   }
 

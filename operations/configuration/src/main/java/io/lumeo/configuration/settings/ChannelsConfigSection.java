@@ -1,19 +1,19 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.alerts.channel.AlertmanagerChannel;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.CommandChannel;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.alerts.channel.SmtpChannel.Security;
 import io.lumeo.alerts.channel.WebhookChannel;
 import io.lumeo.alerts.channel.WebhookFormat;
-import io.lumeo.configuration.syntax.TaggedUnionType;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigType;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.TaggedUnionType;
 import java.net.URI;
 import java.util.LinkedHashMap;
 
@@ -21,7 +21,11 @@ import java.util.LinkedHashMap;
 public final class ChannelsConfigSection {
   private static final ConfigSection<WebhookChannel> WEBHOOK =
       withRetries(
-          section(WebhookChannel.class, "webhook", "webhook", "A webhook that receives HTTP POST requests")
+          section(
+                  WebhookChannel.class,
+                  "webhook",
+                  "webhook",
+                  "A webhook that receives HTTP POST requests")
               .optional("url", ConfigTypes.SECRET_URL, "the webhook URL")
               .optional("urlFile", ConfigTypes.SECRET_FILE, "a file containing the webhook URL")
               .exactlyOneOf("url", "urlFile")
@@ -111,7 +115,8 @@ public final class ChannelsConfigSection {
 
   private static <T> ConfigSection<T> withRetries(ConfigSection<T> section) {
     return section
-        .withDefault("timeout", ConfigTypes.duration("1s", "5m"), "10s", "the timeout of each attempt")
+        .withDefault(
+            "timeout", ConfigTypes.duration("1s", "5m"), "10s", "the timeout of each attempt")
         .withDefault(
             "retries",
             ConfigTypes.integer(0, 20),

@@ -1,11 +1,11 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigListType;
-import io.lumeo.configuration.syntax.SecretMasker;
-import io.lumeo.configuration.syntax.ConfigTypes;
-import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.ConfigErrorText;
+import io.lumeo.configuration.syntax.ConfigListType;
+import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.SecretMasker;
 import java.time.Duration;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
@@ -38,15 +38,16 @@ public record CopySettings(
 
   /// Yields the unbound values, because the id and the checks depend on the policy.
   static final ConfigSection<ConfigValues> SECTION =
-      new ConfigSection<>("copies", "Replication or backup of a policy's snapshots to another host", values -> values)
+      new ConfigSection<>(
+              "copies",
+              "Replication or backup of a policy's snapshots to another host",
+              values -> values)
           .required(
               "to",
               ConfigTypes.reference(ConfigParseContext.Namespace.HOST),
               "the name of the destination host")
           .optional(
-              "pool",
-              THIN_POOL,
-              "the destination thin pool; required only if the host has several")
+              "pool", THIN_POOL, "the destination thin pool; required only if the host has several")
           .section(
               "retention",
               RetentionConfigSection.SECTION,
@@ -77,7 +78,9 @@ public record CopySettings(
 
   /// The copies of a valid policy.
   static List<CopySettings> of(ConfigValues policy) {
-    return policy.list("copies", ConfigValues.class).stream().map(copies -> of(policy, copies)).toList();
+    return policy.list("copies", ConfigValues.class).stream()
+        .map(copies -> of(policy, copies))
+        .toList();
   }
 
   private static CopySettings of(ConfigValues policy, ConfigValues copies) {
@@ -118,7 +121,8 @@ public record CopySettings(
   }
 
   /// Refuses a selector that can only mean volumes in the pool that is to hold the copies.
-  private static void checkDestination(ConfigValues copies, String to, List<VolumeSelector> volumes) {
+  private static void checkDestination(
+      ConfigValues copies, String to, List<VolumeSelector> volumes) {
     var hosts = copies.context().declared(ConfigParseContext.Namespace.HOST);
     var pool = copies.find("pool", String.class);
     Predicate<VolumeSelector> isInDestination =

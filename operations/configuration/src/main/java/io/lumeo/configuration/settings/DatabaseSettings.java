@@ -31,9 +31,7 @@ public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> p
 
   public static void check(ConfigValues top) {
     if (!top.has("database")) {
-      top.forbid(
-          List.of("databasePassword", "databasePasswordFile"),
-          "requires 'database'");
+      top.forbid(List.of("databasePassword", "databasePasswordFile"), "requires 'database'");
     }
   }
 

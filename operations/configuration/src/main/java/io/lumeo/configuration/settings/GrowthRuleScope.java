@@ -9,7 +9,8 @@ import java.util.List;
 /// but not with different modes.
 ///
 /// @param key `pool`, `volume` or `store`
-public record GrowthRuleScope(ConfigValues rule, String key, Glob host, Glob object, GrowthRule.Mode mode) {
+public record GrowthRuleScope(
+    ConfigValues rule, String key, Glob host, Glob object, GrowthRule.Mode mode) {
   /// Compares the targets of a rule with those of the rules before it.
   static void check(ConfigValues rule) {
     var host = rule.find("host", Glob.class).orElse(Glob.ANY);
@@ -38,7 +39,12 @@ public record GrowthRuleScope(ConfigValues rule, String key, Glob host, Glob obj
       rule.addError(
           key,
           "%s %s has conflicting modes: %s here and %s at %s"
-              .formatted(key, object, JsonRecordMapper.enumName(mode), JsonRecordMapper.enumName(earlier.mode), earlierPosition));
+              .formatted(
+                  key,
+                  object,
+                  JsonRecordMapper.enumName(mode),
+                  JsonRecordMapper.enumName(earlier.mode),
+                  earlierPosition));
     } else if (host.equals(earlier.host) && object.equals(earlier.object)) {
       rule.addError(
           key,

@@ -2,11 +2,11 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.GrowthRule.Mode;
+import io.lumeo.policies.SizeOrPercent;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,11 @@ public record GrowthSettings(
               MetadataGrowth.class,
               "metadataGrowth",
               "Auto-extend settings for pool metadata and its spare")
-          .withDefault("threshold", ConfigTypes.percentage(1, 99), "70%", "the usage that triggers an extension")
+          .withDefault(
+              "threshold",
+              ConfigTypes.percentage(1, 99),
+              "70%",
+              "the usage that triggers an extension")
           .withDefault("step", STEP, "25%", "the increment")
           .optional("maximum", ConfigTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
           .withCheck(GrowthSettings::checkMaximum);
@@ -46,7 +50,9 @@ public record GrowthSettings(
   public static final ConfigSection<GrowthSettings> SECTION =
       ConfigSection.of(GrowthSettings.class, "growth", "An auto-extend rule")
           .required(
-              "name", ConfigTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigTypes.NAME), "the rule name, used in messages")
+              "name",
+              ConfigTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigTypes.NAME),
+              "the rule name, used in messages")
           .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
           .optional(
               "pool",
@@ -57,7 +63,9 @@ public record GrowthSettings(
               ConfigTypes.PATH_GLOB,
               "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store", ConfigTypes.PATH_GLOB, "the classic snapshots whose stores to extend: vg0/home-snap*")
+              "store",
+              ConfigTypes.PATH_GLOB,
+              "the classic snapshots whose stores to extend: vg0/home-snap*")
           .withDefault(
               "fileSystem",
               ConfigTypes.oneOf(FileSystemAction.class),
@@ -76,7 +84,8 @@ public record GrowthSettings(
               "threshold",
               ConfigTypes.percentage(1, 99),
               "the usage that triggers an extension (default: 80%; 70% for snapshot stores)")
-          .withDefault("step", STEP, "20%", "the increment, as a size or a percentage of the current size")
+          .withDefault(
+              "step", STEP, "20%", "the increment, as a size or a percentage of the current size")
           .optional("maximum", ConfigTypes.SIZE, "the maximum size")
           .withDefault(
               "coolDown",
@@ -131,7 +140,8 @@ public record GrowthSettings(
   }
 
   /// How the metadata of a pool grows.
-  public record MetadataGrowth(int thresholdPercent, SizeOrPercent step, Optional<Long> maximumBytes) {}
+  public record MetadataGrowth(
+      int thresholdPercent, SizeOrPercent step, Optional<Long> maximumBytes) {}
 
   private static Target targetOf(ConfigValues values) {
     if (values.has("volume")) {
@@ -166,17 +176,13 @@ public record GrowthSettings(
     }
     if (values.has("volume")) {
       values.addError(
-          "mode",
-          "LVM auto-extends only pools and snapshots; use mode 'managed' for volumes");
+          "mode", "LVM auto-extends only pools and snapshots; use mode 'managed' for volumes");
     }
     if (values.find("step", SizeOrPercent.class).orElse(null) instanceof SizeOrPercent.Bytes) {
-      values.addError(
-          "step",
-          "must be a percentage in mode 'delegate'");
+      values.addError("step", "must be a percentage in mode 'delegate'");
     }
     if (thresholdOf(values) < 50) {
-      values.addError(
-          "threshold", "must be at least 50% in mode 'delegate'");
+      values.addError("threshold", "must be at least 50% in mode 'delegate'");
     }
     values.forbid(
         List.of("coolDown", "reserve", "leadTime", "spareDevices"),
@@ -185,7 +191,8 @@ public record GrowthSettings(
 
   /// A rule whose maximum does not allow one step would never act.
   private static void checkMaximum(ConfigValues values) {
-    if (values.find("step", SizeOrPercent.class).orElse(null) instanceof SizeOrPercent.Bytes(var bytes)
+    if (values.find("step", SizeOrPercent.class).orElse(null)
+            instanceof SizeOrPercent.Bytes(var bytes)
         && values.find("maximum", Long.class).filter(maximum -> maximum <= bytes).isPresent()) {
       values.addError("maximum", "must be larger than the step");
     }

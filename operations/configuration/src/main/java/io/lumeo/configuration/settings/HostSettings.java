@@ -1,13 +1,13 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.TaggedUnionType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigType;
+import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.TaggedUnionType;
 import io.lumeo.storage.StorageDriver;
-import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.health.RemedyTarget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +24,8 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   public static final ConfigType<HostSettings> SHAPE = kinds();
 
-  /// Returns the plug-in systems that [this host is configured for][StorageDriver#isConfiguredLocally].
+  /// Returns the plug-in systems that [this host is configured
+  /// for][StorageDriver#isConfiguredLocally].
   public static List<HostSettings> detectLocal() {
     return ServiceLoader.load(StorageDriver.class).stream()
         .map(ServiceLoader.Provider::get)
@@ -171,7 +172,8 @@ public record HostSettings(String name, Location location) {
   /// A system whose driver is a service provider.
   ///
   /// @param options the values of the driver's keys
-  public record DriverLocation(StorageDriver driver, Map<String, String> options) implements Location {
+  public record DriverLocation(StorageDriver driver, Map<String, String> options)
+      implements Location {
     @Override
     public String kind() {
       return driver.kind();
@@ -216,9 +218,7 @@ public record HostSettings(String name, Location location) {
         "lvm",
         section("lvm", "The volume groups of a machine")
             .optional(
-                "ssh",
-                ConfigTypes.SSH_DESTINATION,
-                "the SSH destination; omit it for this machine")
+                "ssh", ConfigTypes.SSH_DESTINATION, "the SSH destination; omit it for this machine")
             .withDefault(
                 "deadline", ConfigTypes.duration("1s", "1d"), "2m", "the timeout of each command")
             .withDefault(

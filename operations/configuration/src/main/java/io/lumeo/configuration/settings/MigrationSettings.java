@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -16,7 +16,8 @@ import java.util.Optional;
 public record MigrationSettings(
     String volume, String name, Optional<HostSettings> host, Optional<String> address) {
   static final ConfigSection<MigrationSettings> SECTION =
-      ConfigSection.of(MigrationSettings.class, "migration", "The migration of a volume to another pool")
+      ConfigSection.of(
+              MigrationSettings.class, "migration", "The migration of a volume to another pool")
           .required("volume", ConfigTypes.TEXT, "the uuid of the volume to migrate")
           .required("name", ConfigTypes.TEXT, "the volume's name at the destination")
           .optional(

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.URI;
 import java.nio.file.Path;
@@ -83,9 +83,7 @@ public record OidcSettings(
         && "http".equals(issuer.getScheme())
         && !new ListenAddress(issuer.getHost(), 0).isLoopback()) {
       values.addError(
-          "issuer",
-          "%s is not protected against tampering; use an https URL"
-              .formatted(issuer));
+          "issuer", "%s is not protected against tampering; use an https URL".formatted(issuer));
     }
   }
 }

@@ -3,12 +3,12 @@ package io.lumeo.configuration.settings;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.policies.SizeOrPercent;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,10 @@ public record PolicySettings(
               MinFreeSpaceRule.class,
               "minimumFree",
               "The free space that a pool needs before a snapshot is created")
-          .required("amount", ConfigTypes.AMOUNT, "the required free space, as a size or a percentage of the pool")
+          .required(
+              "amount",
+              ConfigTypes.AMOUNT,
+              "the required free space, as a size or a percentage of the pool")
           .withDefault(
               "action",
               ConfigTypes.oneOf(MinFreeSpaceRule.Action.class),
@@ -57,7 +60,10 @@ public record PolicySettings(
               "the permanent id that marks the policy's snapshots; never change it")
           .withDefault("title", ConfigTypes.TEXT, "", "''", "the display name")
           .withDefault("enabled", ConfigTypes.BOOLEAN, "true", "whether the policy runs")
-          .required("volumes", ConfigListType.atLeastOne(VolumeSelector.SECTION), "volume selectors; a volume must match at least one")
+          .required(
+              "volumes",
+              ConfigListType.atLeastOne(VolumeSelector.SECTION),
+              "volume selectors; a volume must match at least one")
           .list("except", VolumeSelector.SECTION, "selectors of volumes to exclude")
           .withDefault(
               "together",
@@ -70,13 +76,15 @@ public record PolicySettings(
               RetentionConfigSection.SECTION,
               RetentionConfigSection.DEFAULTS,
               "the retention rules")
-          .section(
-              "snapshot", SnapshotSettings.SECTION, "auto, read-only", "snapshot options")
+          .section("snapshot", SnapshotSettings.SECTION, "auto, read-only", "snapshot options")
           .optional(
               "minimumFree",
               MINIMUM_FREE,
               "the free space that a pool needs before a snapshot is created")
-          .list("before", CommandHook.SECTION, "commands to run before the snapshot; if one fails, no snapshot is created")
+          .list(
+              "before",
+              CommandHook.SECTION,
+              "commands to run before the snapshot; if one fails, no snapshot is created")
           .list("after", CommandHook.SECTION, "commands to run after the snapshot, even on failure")
           .optional(
               "verification",

@@ -3,8 +3,8 @@ package io.lumeo.configuration.settings;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.YamlNode;
 import java.util.Collections;
@@ -21,12 +21,15 @@ public record ReportSettings(
     List<Glob> hosts,
     List<String> channels) {
   private static final ConfigScalarType<String> CHANNEL =
-      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL).withValidator(ReportSettings::checkChannel);
+      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL)
+          .withValidator(ReportSettings::checkChannel);
 
   public static final ConfigSection<ReportSettings> SECTION =
       ConfigSection.of(ReportSettings.class, "report", "A scheduled report")
           .required(
-              "name", ConfigTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigTypes.ID), "the report name, used in file names")
+              "name",
+              ConfigTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigTypes.ID),
+              "the report name, used in file names")
           .inline("timetable", ScheduleSettings.SECTION)
           .withDefault("format", ConfigTypes.oneOf(Format.class), "html", "the output format")
           .withDefault(
@@ -68,7 +71,8 @@ public record ReportSettings(
     return Collections.unmodifiableSet(new LinkedHashSet<>(values.list("content", Content.class)));
   }
 
-  private static void checkChannel(String name, YamlNode.Scalar yaml, String path, ConfigParseContext context) {
+  private static void checkChannel(
+      String name, YamlNode.Scalar yaml, String path, ConfigParseContext context) {
     context.defer(() -> {
       if (context.alertmanagers.contains(name)) {
         context.addError(yaml.position(), path, "Alertmanager accepts alerts, not reports");

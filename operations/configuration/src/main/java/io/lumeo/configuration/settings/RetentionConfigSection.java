@@ -1,8 +1,8 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.RetentionPeriod;
 import io.lumeo.policies.RetentionPolicy;
@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /// The definition of the `retention:` configuration section, which yields a [RetentionPolicy].
 public final class RetentionConfigSection {
-  private static final ConfigScalarType<Integer> COUNT = ConfigTypes.integer(0, RetentionPolicy.MAX_KEPT);
+  private static final ConfigScalarType<Integer> COUNT =
+      ConfigTypes.integer(0, RetentionPolicy.MAX_KEPT);
   private static final String PERIODS = "keep one snapshot for each of the last N %s that have one";
   private static final List<String> RULES =
       List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
@@ -108,7 +109,7 @@ public final class RetentionConfigSection {
       values.addError(
           "limit",
           ("the rules keep up to %d in total, but the snapshot limit is %d; raise the limit"
-              + " above %d")
+                  + " above %d")
               .formatted(total, limit, total));
     }
   }

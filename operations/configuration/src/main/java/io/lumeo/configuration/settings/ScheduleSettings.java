@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.JobSchedule;
 import java.time.Duration;
@@ -34,6 +34,7 @@ public record ScheduleSettings(
   ///
   /// @param id 1 to 63 characters of `a-z0-9._-`
   public JobSchedule of(String id) {
-    return new JobSchedule(id, CronSchedule.parse(schedule, id), zone, jitter, catchUp.orElse(null));
+    return new JobSchedule(
+        id, CronSchedule.parse(schedule, id), zone, jitter, catchUp.orElse(null));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -50,7 +50,10 @@ public record ServerSettings(
               ServedPool.class,
               "servedPool",
               "A Lumeo pool that the server opens and exports over NBD")
-          .required("directory", ConfigTypes.PATH, "the pool directory; the pool is created if it does not exist")
+          .required(
+              "directory",
+              ConfigTypes.PATH,
+              "the pool directory; the pool is created if it does not exist")
           .withDefault(
               "nbd",
               NBD,
@@ -58,7 +61,9 @@ public record ServerSettings(
               "the NBD listener: none, unix, or a loopback address (unauthenticated) in"
                   + " addition to the socket")
           .optional(
-              "socket", ConfigTypes.PATH, "the Unix socket (default: nbd.sock in the pool directory)")
+              "socket",
+              ConfigTypes.PATH,
+              "the Unix socket (default: nbd.sock in the pool directory)")
           .withCheck(ServerSettings::checkNbd);
 
   public static final ConfigSection<ServerSettings> SECTION =
@@ -81,14 +86,8 @@ public record ServerSettings(
               ConfigTypes.IP_ADDRESS,
               "reverse proxies that are trusted to report the client address")
           .optional("tls", TLS, "the TLS certificate and key")
-          .optional(
-              "oidc",
-              OidcSettings.SECTION,
-              "an OpenID Connect provider for login")
-          .optional(
-              "pool",
-              POOL,
-              "the pool to export; also list it under 'hosts' to manage it")
+          .optional("oidc", OidcSettings.SECTION, "an OpenID Connect provider for login")
+          .optional("pool", POOL, "the pool to export; also list it under 'hosts' to manage it")
           .withCheck(ServerSettings::checkTls);
 
   /// The server's TLS certificate and key.
@@ -116,7 +115,7 @@ public record ServerSettings(
       values.addError(
           "listen",
           ("%s is reachable from other machines, and passwords would be sent unencrypted;"
-              + " configure 'tls', or listen on 127.0.0.1")
+                  + " configure 'tls', or listen on 127.0.0.1")
               .formatted(listen));
     }
   }

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.SizeOrPercent;
 import java.util.List;
@@ -35,7 +35,11 @@ public record SnapshotSettings(
               ConfigTypes.integer(1, 64),
               "2",
               "the maximum number of classic snapshots per volume; each one slows writes")
-          .withDefault("active", ConfigTypes.BOOLEAN, "false", "whether to activate the snapshot on creation")
+          .withDefault(
+              "active",
+              ConfigTypes.BOOLEAN,
+              "false",
+              "whether to activate the snapshot on creation")
           .withDefault("readOnly", ConfigTypes.BOOLEAN, "true", "whether the snapshot is read-only")
           .withCheck(SnapshotSettings::checkStore);
 

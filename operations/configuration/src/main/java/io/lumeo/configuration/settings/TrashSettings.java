@@ -1,21 +1,22 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import java.time.Duration;
 
 /// The trash retention of snapshots that a policy deletes.
 ///
 /// @param thin for thin snapshots and those of Lumeo pools
 /// @param classic for classic snapshots, which slow writes to their origin and count against the
-///     policy's limit until purged
+///   policy's limit until purged
 public record TrashSettings(Duration thin, Duration classic) {
   public static final ConfigSection<TrashSettings> SECTION =
       ConfigSection.of(
               TrashSettings.class,
               "trash",
               "How long expired snapshots stay in the trash; 0s deletes them immediately")
-          .withDefault("thin", ConfigTypes.duration("0s", "365d"), "1d", "the retention of thin snapshots")
+          .withDefault(
+              "thin", ConfigTypes.duration("0s", "365d"), "1d", "the retention of thin snapshots")
           .withDefault(
               "classic",
               ConfigTypes.duration("0s", "365d"),

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import java.time.Duration;
 import java.util.List;
 
@@ -15,8 +15,14 @@ public record TrimSettings(
               TrimSettings.class,
               "trim",
               "A scheduled trim, which returns blocks freed by file systems to their pools")
-          .required("name", ConfigTypes.declaration(ConfigParseContext.Namespace.TRIM, ConfigTypes.ID), "the rule name, used in messages")
-          .required("volumes", ConfigListType.atLeastOne(VolumeSelector.SECTION), "volume selectors; a volume must match at least one")
+          .required(
+              "name",
+              ConfigTypes.declaration(ConfigParseContext.Namespace.TRIM, ConfigTypes.ID),
+              "the rule name, used in messages")
+          .required(
+              "volumes",
+              ConfigListType.atLeastOne(VolumeSelector.SECTION),
+              "volume selectors; a volume must match at least one")
           .inline("timetable", ScheduleSettings.SECTION)
           .withDefault(
               "deadline", ConfigTypes.duration("1s", "7d"), "1h", "the timeout for each volume");

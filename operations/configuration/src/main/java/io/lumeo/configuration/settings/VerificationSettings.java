@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,8 @@ public record VerificationSettings(
               "files that must exist in the snapshot, relative to its file system root")
           .optional(
               "manifest", ConfigTypes.PATH, "a checksum file in the snapshot, in sha256sum format")
-          .withDefault("deadline", ConfigTypes.duration("1s", "7d"), "1h", "the verification timeout")
+          .withDefault(
+              "deadline", ConfigTypes.duration("1s", "7d"), "1h", "the verification timeout")
           .withDefault(
               "maximumAge",
               ConfigTypes.duration("1h", "3650d"),

@@ -1,14 +1,15 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigTypes;
 import io.lumeo.configuration.syntax.ConfigSection;
+import io.lumeo.configuration.syntax.ConfigTypes;
 import java.util.List;
 import java.util.Set;
 
 /// A volume selector; all its conditions must match.
 public record VolumeSelector(Glob host, Glob pool, Glob name, List<String> tags) {
   static final ConfigSection<VolumeSelector> SECTION =
-      ConfigSection.of(VolumeSelector.class, "selector", "A volume selector; all conditions must match")
+      ConfigSection.of(
+              VolumeSelector.class, "selector", "A volume selector; all conditions must match")
           .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
           .withDefault(
               "pool",
@@ -22,7 +23,7 @@ public record VolumeSelector(Glob host, Glob pool, Glob name, List<String> tags)
   /// Returns whether a volume matches.
   ///
   /// @param pools the names of the volume's pool and its ancestors. A pattern without a slash
-  ///     matches any of them; one with a slash matches the full path: `vg0/thin`
+  ///   matches any of them; one with a slash matches the full path: `vg0/thin`
   public boolean matches(
       String hostName, List<String> pools, String volumeName, Set<String> volumeTags) {
     return host.matches(hostName)

@@ -21,8 +21,8 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
-/// Parses text into [YamlNode] with limits on every dimension, so that a hostile file is refused before
-/// it costs memory or stack.
+/// Parses text into [YamlNode] with limits on every dimension, so that a hostile file is refused
+/// before it costs memory or stack.
 public final class BoundedYamlParser {
   public static final int MAX_CHARACTERS = 1 << 20;
   static final int MAX_DEPTH = 16;
@@ -52,7 +52,8 @@ public final class BoundedYamlParser {
     if (root != null
         && !(root instanceof YamlNode.Scalar scalar && scalar.type() == YamlNode.Type.NULL)) {
       errors.add(
-          root.position().error("", "expected keys such as 'hosts:' but found " + root.description()));
+          root.position()
+              .error("", "expected keys such as 'hosts:' but found " + root.description()));
     }
     return Optional.empty();
   }
@@ -88,7 +89,9 @@ public final class BoundedYamlParser {
       var mark = e.getProblemMark().or(e::getContextMark);
       addError(position(mark), "invalid YAML: " + ConfigErrorText.sanitize(problem(e)));
     } catch (YamlEngineException e) {
-      addError(SourcePosition.start(file), "invalid YAML: " + ConfigErrorText.sanitize(String.valueOf(e.getMessage())));
+      addError(
+          SourcePosition.start(file),
+          "invalid YAML: " + ConfigErrorText.sanitize(String.valueOf(e.getMessage())));
     }
     return Optional.empty();
   }
@@ -139,9 +142,7 @@ public final class BoundedYamlParser {
     }
     if (++values > MAX_VALUES || characters > MAX_EXPANDED_CHARACTERS || depth > MAX_DEPTH) {
       if (values <= MAX_VALUES + 1) {
-        addError(
-            position(node.getStartMark()),
-            "has too many values; check for circular aliases");
+        addError(position(node.getStartMark()), "has too many values; check for circular aliases");
         values = MAX_VALUES + 1;
       }
       return Optional.empty();

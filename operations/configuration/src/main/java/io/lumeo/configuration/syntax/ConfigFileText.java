@@ -3,5 +3,5 @@ package io.lumeo.configuration.syntax;
 /// The name and content of one configuration file.
 ///
 /// @param file its `/`-separated path relative to the main file's directory, as used in messages
-///     and the history
+///   and the history
 public record ConfigFileText(String file, String text) {}

@@ -19,7 +19,8 @@ public final class ConfigParseContext {
 
   private final List<ConfigError> errors;
   private final BooleanSupplier cancelled;
-  private final Map<Namespace, Map<String, SourcePosition>> declared = new EnumMap<>(Namespace.class);
+  private final Map<Namespace, Map<String, SourcePosition>> declared =
+      new EnumMap<>(Namespace.class);
   private final List<Runnable> deferred = new ArrayList<>();
 
   /// The growth rules so far, which a later one must not contradict.
@@ -82,7 +83,9 @@ public final class ConfigParseContext {
   /// Declares `name`, which must be unique within its kind.
   void declare(Namespace namespace, String name, SourcePosition position, String path) {
     var first =
-        declared.computeIfAbsent(namespace, any -> new LinkedHashMap<>()).putIfAbsent(name, position);
+        declared
+            .computeIfAbsent(namespace, any -> new LinkedHashMap<>())
+            .putIfAbsent(name, position);
     if (first != null) {
       addError(
           position,
@@ -98,7 +101,12 @@ public final class ConfigParseContext {
   }
 
   /// Checks at the end that `text` matches at least one declared name.
-  void addReference(Namespace namespace, String text, Predicate<String> matches, SourcePosition position, String path) {
+  void addReference(
+      Namespace namespace,
+      String text,
+      Predicate<String> matches,
+      SourcePosition position,
+      String path) {
     defer(() -> {
       var known = declared(namespace);
       if (known.stream().noneMatch(matches)) {
@@ -106,7 +114,10 @@ public final class ConfigParseContext {
             position,
             path,
             "unknown %s '%s'%s"
-                .formatted(namespace.label, ConfigErrorText.sanitize(text), ConfigErrorText.suggestion(text, known)));
+                .formatted(
+                    namespace.label,
+                    ConfigErrorText.sanitize(text),
+                    ConfigErrorText.suggestion(text, known)));
       }
     });
   }

@@ -43,7 +43,8 @@ public record ConfigScalarType<T>(
     /// Validates the value and registers any names.
     ///
     /// @throws InvalidConfigValueException if the value is not allowed
-    void validate(T value, YamlNode.Scalar yaml, String path, ConfigParseContext context) throws InvalidConfigValueException;
+    void validate(T value, YamlNode.Scalar yaml, String path, ConfigParseContext context)
+        throws InvalidConfigValueException;
   }
 
   static <T> ConfigScalarType<T> of(
@@ -51,12 +52,14 @@ public record ConfigScalarType<T>(
     return new ConfigScalarType<>(description, type, schema, parser, List.of(), false, false);
   }
 
-  public static <T> ConfigScalarType<T> text(String description, Map<String, Object> schema, Parser<T> parser) {
+  public static <T> ConfigScalarType<T> text(
+      String description, Map<String, Object> schema, Parser<T> parser) {
     return of(description, YamlNode.Type.TEXT, schema, parser);
   }
 
   /// Returns a type for text that matches `pattern`, which is also published in the schema.
-  public static <T> ConfigScalarType<T> matching(String description, String pattern, Parser<T> parser) {
+  public static <T> ConfigScalarType<T> matching(
+      String description, String pattern, Parser<T> parser) {
     var compiled = Pattern.compile(pattern);
     return text(
         description,
@@ -77,7 +80,8 @@ public record ConfigScalarType<T>(
   /// Returns a type that converts the parsed value. Validators are dropped.
   public <U> ConfigScalarType<U> map(Function<T, U> function) {
     Parser<U> mapped = text -> function.apply(parser.parse(text));
-    return new ConfigScalarType<>(description, type, schema, mapped, List.of(), confidential, hasUnit);
+    return new ConfigScalarType<>(
+        description, type, schema, mapped, List.of(), confidential, hasUnit);
   }
 
   /// Returns a copy that rejects values that fail `test`.
@@ -92,12 +96,14 @@ public record ConfigScalarType<T>(
   public ConfigScalarType<T> withValidator(Validator<T> validator) {
     var more = new ArrayList<>(validators);
     more.add(validator);
-    return new ConfigScalarType<>(description, type, schema, parser, List.copyOf(more), confidential, hasUnit);
+    return new ConfigScalarType<>(
+        description, type, schema, parser, List.copyOf(more), confidential, hasUnit);
   }
 
   /// Returns a copy whose values require a unit.
   ConfigScalarType<T> withUnit() {
-    return new ConfigScalarType<>(description, type, schema, parser, validators, confidential, true);
+    return new ConfigScalarType<>(
+        description, type, schema, parser, validators, confidential, true);
   }
 
   /// Returns a copy whose values are masked in all output.
@@ -145,10 +151,12 @@ public record ConfigScalarType<T>(
         return "expected " + description + "; the value is redacted";
       }
       if (number && type == YamlNode.Type.TEXT && hasUnit) {
-        return "%s has no unit; expected %s".formatted(ConfigErrorText.sanitize(scalar.text()), description);
+        return "%s has no unit; expected %s"
+            .formatted(ConfigErrorText.sanitize(scalar.text()), description);
       }
       if (number && type == YamlNode.Type.TEXT) {
-        return "expected %s but found %s; put it in quotes".formatted(description, scalar.description());
+        return "expected %s but found %s; put it in quotes"
+            .formatted(description, scalar.description());
       }
     }
     return "expected %s but found %s".formatted(description, yaml.description());

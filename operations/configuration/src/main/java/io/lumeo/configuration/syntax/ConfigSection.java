@@ -68,7 +68,8 @@ public final class ConfigSection<T> implements ConfigType<T> {
   }
 
   /// A section that is bound to a record.
-  public static <T extends Record> ConfigSection<T> of(Class<T> type, String name, String description) {
+  public static <T extends Record> ConfigSection<T> of(
+      Class<T> type, String name, String description) {
     return new ConfigSection<>(name, description, values -> values.bind(type));
   }
 
@@ -81,9 +82,11 @@ public final class ConfigSection<T> implements ConfigType<T> {
   }
 
   /// A key with a default, which is given as it is written in a file.
-  public ConfigSection<T> withDefault(String key, ConfigScalarType<?> scalar, String text, String description) {
+  public ConfigSection<T> withDefault(
+      String key, ConfigScalarType<?> scalar, String text, String description) {
     try {
-      return withDefault(key, scalar, scalar.parser().parse(text.replace("'", "")), text, description);
+      return withDefault(
+          key, scalar, scalar.parser().parse(text.replace("'", "")), text, description);
     } catch (InvalidConfigValueException wrong) {
       throw new AssertionError(
           "the default of %s, %s, %s".formatted(key, text, wrong.message()), wrong);
@@ -95,11 +98,13 @@ public final class ConfigSection<T> implements ConfigType<T> {
       String key, ConfigType<?> shape, Object fallback, String text, String description) {
     return add(
         key,
-        new Key(shape, "%s (default: %s)".formatted(description, text), false, Optional.of(fallback)));
+        new Key(
+            shape, "%s (default: %s)".formatted(description, text), false, Optional.of(fallback)));
   }
 
   /// A nested section that has its own defaults when it is left out; `text` describes them.
-  public ConfigSection<T> section(String key, ConfigSection<?> section, String text, String description) {
+  public ConfigSection<T> section(
+      String key, ConfigSection<?> section, String text, String description) {
     return withDefault(key, section, section.defaults(), text, description);
   }
 
@@ -110,7 +115,10 @@ public final class ConfigSection<T> implements ConfigType<T> {
 
   /// An optional [secret][ConfigValues#secret]: `key`, or `keyFile` for a file that holds it.
   public ConfigSection<T> secret(
-      String key, ConfigScalarType<SecretSource> scalar, String description, String fileDescription) {
+      String key,
+      ConfigScalarType<SecretSource> scalar,
+      String description,
+      String fileDescription) {
     alternatives.add(new ExclusiveKeys(List.of(key, key + "File"), false));
     return optional(key, scalar, description)
         .optional(key + "File", ConfigTypes.SECRET_FILE, fileDescription)
@@ -149,7 +157,8 @@ public final class ConfigSection<T> implements ConfigType<T> {
 
   /// The value of an empty mapping. No key may be required.
   public T defaults() {
-    return read(YamlNode.Mapping.EMPTY, "", new ConfigParseContext(new ArrayList<>(), () -> false)).orElseThrow();
+    return read(YamlNode.Mapping.EMPTY, "", new ConfigParseContext(new ArrayList<>(), () -> false))
+        .orElseThrow();
   }
 
   @Override

@@ -5,7 +5,8 @@ import java.util.Optional;
 
 /// The type of a configuration value, defined once for the parser, the published schema and the
 /// masking of secrets.
-public sealed interface ConfigType<T> permits ConfigScalarType, ConfigListType, ConfigSection, TaggedUnionType {
+public sealed interface ConfigType<T>
+    permits ConfigScalarType, ConfigListType, ConfigSection, TaggedUnionType {
 
   /// Parses the value at `path`. If it is invalid, reports at least one error and returns empty.
   Optional<T> read(YamlNode yaml, String path, ConfigParseContext context);

@@ -5,9 +5,9 @@ import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
+import io.lumeo.policies.SizeOrPercent;
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
@@ -85,10 +85,12 @@ public final class ConfigTypes {
           .withUnit();
 
   public static final ConfigScalarType<ZoneId> ZONE =
-      ConfigScalarType.text("a time zone such as Europe/Berlin or UTC", Map.of(), ConfigTypes::zone);
+      ConfigScalarType.text(
+          "a time zone such as Europe/Berlin or UTC", Map.of(), ConfigTypes::zone);
 
   public static final ConfigScalarType<String> SCHEDULE =
-      ConfigScalarType.text("a schedule such as '15 3 * * *' or '@daily'", Map.of(), ConfigTypes::schedule);
+      ConfigScalarType.text(
+          "a schedule such as '15 3 * * *' or '@daily'", Map.of(), ConfigTypes::schedule);
 
   public static final ConfigScalarType<Instant> TIMESTAMP =
       ConfigScalarType.matching(
@@ -107,12 +109,15 @@ public final class ConfigTypes {
           "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
 
   public static final ConfigScalarType<String> HOST_NAME =
-      ConfigScalarType.matching("a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$");
+      ConfigScalarType.matching(
+          "a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$");
 
   /// An IP address, not a host name.
   public static final ConfigScalarType<InetAddress> IP_ADDRESS =
       ConfigScalarType.matching(
-          "an address such as 192.0.2.1 or 2001:db8::1", "^[0-9A-Fa-f.:]{2,45}$", ConfigTypes::ipAddress);
+          "an address such as 192.0.2.1 or 2001:db8::1",
+          "^[0-9A-Fa-f.:]{2,45}$",
+          ConfigTypes::ipAddress);
 
   public static final ConfigScalarType<String> MAIL_ADDRESS =
       ConfigScalarType.matching(
@@ -148,12 +153,18 @@ public final class ConfigTypes {
               ConfigTypes::inEnvironment)
           .asConfidential();
 
-  public static final ConfigScalarType<SecretSource> SECRET_FILE = PATH.map(SecretSource.InFile::new);
+  public static final ConfigScalarType<SecretSource> SECRET_FILE =
+      PATH.map(SecretSource.InFile::new);
 
   /// A pattern that must match the name of some host.
   public static final ConfigScalarType<Glob> HOSTS =
       GLOB.withValidator((glob, yaml, path, context) ->
-          context.addReference(ConfigParseContext.Namespace.HOST, glob.text(), glob::matches, yaml.position(), path));
+          context.addReference(
+              ConfigParseContext.Namespace.HOST,
+              glob.text(),
+              glob::matches,
+              yaml.position(),
+              path));
 
   private ConfigTypes() {}
 
@@ -162,10 +173,12 @@ public final class ConfigTypes {
     schema.put("minimum", minimum);
     schema.put("maximum", maximum);
     var description = "an integer from %d to %d".formatted(minimum, maximum);
-    return ConfigScalarType.of(description, YamlNode.Type.INTEGER, schema, text -> integer(text, minimum, maximum));
+    return ConfigScalarType.of(
+        description, YamlNode.Type.INTEGER, schema, text -> integer(text, minimum, maximum));
   }
 
-  private static int integer(String text, int minimum, int maximum) throws InvalidConfigValueException {
+  private static int integer(String text, int minimum, int maximum)
+      throws InvalidConfigValueException {
     try {
       var number = Integer.parseInt(text);
       if (number >= minimum && number <= maximum) {
@@ -184,7 +197,8 @@ public final class ConfigTypes {
             text -> {
               var percent = percent(text, maximum);
               if (percent < minimum) {
-                throw new InvalidConfigValueException("must be between %d%% and %d%%".formatted(minimum, maximum));
+                throw new InvalidConfigValueException(
+                    "must be between %d%% and %d%%".formatted(minimum, maximum));
               }
               return percent;
             })
@@ -217,7 +231,8 @@ public final class ConfigTypes {
         Map.of("enum", choices),
         text -> {
           if (!choices.contains(text)) {
-            throw new InvalidConfigValueException("is not " + description + ConfigErrorText.didYouMean(text, choices).orElse(""));
+            throw new InvalidConfigValueException(
+                "is not " + description + ConfigErrorText.didYouMean(text, choices).orElse(""));
           }
           return constants.get(choices.indexOf(text));
         });
@@ -233,7 +248,8 @@ public final class ConfigTypes {
   }
 
   /// Declares a name that others refer to.
-  public static ConfigScalarType<String> declaration(ConfigParseContext.Namespace names, ConfigScalarType<String> form) {
+  public static ConfigScalarType<String> declaration(
+      ConfigParseContext.Namespace names, ConfigScalarType<String> form) {
     return form.withValidator(
         (name, yaml, path, context) -> context.declare(names, name, yaml.position(), path));
   }
@@ -265,7 +281,8 @@ public final class ConfigTypes {
     }
     var unit = parts.group(2);
     if (unit.isEmpty()) {
-      throw new InvalidConfigValueException("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
+      throw new InvalidConfigValueException(
+          "has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
     }
     try {
       var bytes = UnitFormat.toBytes(new BigDecimal(parts.group(1)), unit);
@@ -335,7 +352,8 @@ public final class ConfigTypes {
         throw new InvalidConfigValueException("has no host");
       }
       if (address.getRawUserInfo() != null) {
-        throw new InvalidConfigValueException("must not contain a user or password; use the dedicated keys");
+        throw new InvalidConfigValueException(
+            "must not contain a user or password; use the dedicated keys");
       }
       return address;
     } catch (URISyntaxException e) {

@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 /// A tagged union of sections, selected by the key `kind`.
 ///
 /// @param sections the value of `kind` → the section
-public record TaggedUnionType<T>(Map<String, ConfigSection<? extends T>> sections) implements ConfigType<T> {
+public record TaggedUnionType<T>(Map<String, ConfigSection<? extends T>> sections)
+    implements ConfigType<T> {
   @Override
   public Optional<T> read(YamlNode yaml, String path, ConfigParseContext context) {
     var section = section(yaml);
@@ -18,7 +19,9 @@ public record TaggedUnionType<T>(Map<String, ConfigSection<? extends T>> section
     var kind = yaml.get("kind").orElse(null);
     if (!(yaml instanceof YamlNode.Mapping)) {
       context.addError(
-          yaml.position(), path, "expected a mapping with the key 'kind' but found " + yaml.description());
+          yaml.position(),
+          path,
+          "expected a mapping with the key 'kind' but found " + yaml.description());
     } else if (kind == null) {
       context.addError(yaml.position(), path, "the key 'kind' is missing: one of " + names);
     } else {

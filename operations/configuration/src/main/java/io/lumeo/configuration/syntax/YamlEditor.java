@@ -207,7 +207,9 @@ public record YamlEditor(ConfigFileText source) {
 
   private Optional<Object> data() {
     var errors = new ArrayList<ConfigError>();
-    return BoundedYamlParser.parse(source, errors).filter(_ -> errors.isEmpty()).map(YamlEditor::plain);
+    return BoundedYamlParser.parse(source, errors)
+        .filter(_ -> errors.isEmpty())
+        .map(YamlEditor::plain);
   }
 
   private static Optional<Object> child(Object parent, Object step) {

@@ -21,7 +21,8 @@ public sealed interface YamlNode {
   ///   column in the file
   /// @param start where its text starts, quotes included, in code points from the top of the file
   /// @param end where it ends
-  record Scalar(SourcePosition position, String text, Type type, boolean verbatim, int start, int end)
+  record Scalar(
+      SourcePosition position, String text, Type type, boolean verbatim, int start, int end)
       implements YamlNode {
     @Override
     public String description() {

@@ -36,7 +36,8 @@ class GlobTest {
   @Test
   void aSelectorIsAllOfItsParts() {
     var selector =
-        new VolumeSelector(new Glob("db*"), new Glob("vg0"), new Glob("pg-*"), List.of("production"));
+        new VolumeSelector(
+            new Glob("db*"), new Glob("vg0"), new Glob("pg-*"), List.of("production"));
     var pools = List.of("thin", "vg0");
     assertThat(selector.matches("db1", pools, "pg-main", Set.of("production", "x"))).isTrue();
     assertThat(selector.matches("web", pools, "pg-main", Set.of("production"))).isFalse();

@@ -31,7 +31,9 @@ class ParserLimitsTest {
 
   @Test
   void cancellationStopsParsing() throws IOException {
-    assertThat(SampleConfig.READER.read(List.of(SampleConfig.source(SampleConfig.example())), () -> true))
+    assertThat(
+            SampleConfig.READER.read(
+                List.of(SampleConfig.source(SampleConfig.example())), () -> true))
         .isInstanceOf(ConfigParseResult.Invalid.class)
         .asString()
         .contains("validation was cancelled");

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// runaway log. Bursts page the operator; slow growth can wait for working hours.
 ///
 /// @param bytesPerSecond the P95 rate of the last ten minutes, capped at the peak of the last five
-///     so that finished bursts are ignored; at least 0
+///   so that finished bursts are ignored; at least 0
 /// @param toFull the time to full at that rate, but at least the length of the current pause; null
-///     if usage is not growing
+///   if usage is not growing
 public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
   private static final Duration WINDOW = Duration.ofMinutes(10);
   private static final Duration ENDED_AFTER = Duration.ofMinutes(5);
@@ -43,7 +43,10 @@ public record BurstFillRate(double bytesPerSecond, @Nullable Duration toFull) {
       }
     }
     var burn =
-        at(Math.min(lately, RobustStatistics.quantile(rates, QUANTILE)), recent.getLast(), limitBytes);
+        at(
+            Math.min(lately, RobustStatistics.quantile(rates, QUANTILE)),
+            recent.getLast(),
+            limitBytes);
     return recent.getLast().value() < limitBytes ? burn.afterPause(recent, rates) : burn;
   }
 

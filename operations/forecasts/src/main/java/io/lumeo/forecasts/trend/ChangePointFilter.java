@@ -58,7 +58,8 @@ public final class ChangePointFilter {
   }
 
   /// The index of the first value after each event that does not keep happening.
-  private static SortedMap<Integer, UsageEvent> knownSteps(ResampledSeries series, List<UsageEvent> events) {
+  private static SortedMap<Integer, UsageEvent> knownSteps(
+      ResampledSeries series, List<UsageEvent> events) {
     var counts = new EnumMap<UsageEvent.Kind, Integer>(UsageEvent.Kind.class);
     var steps = new TreeMap<Integer, UsageEvent>();
     for (var event : events) {
@@ -115,11 +116,15 @@ public final class ChangePointFilter {
       return List.of();
     }
     var minJump = OUTLIER_FACTOR * largestOther;
-    return jumps.stream().filter(jump -> Math.abs(changes[jump - 1] - medianChange) > minJump).toList();
+    return jumps.stream()
+        .filter(jump -> Math.abs(changes[jump - 1] - medianChange) > minJump)
+        .toList();
   }
 
   private static AdjustedSeries subtract(
-      ResampledSeries series, SortedMap<Integer, UsageEvent> steps, List<SeriesAdjustment> adjustments) {
+      ResampledSeries series,
+      SortedMap<Integer, UsageEvent> steps,
+      List<SeriesAdjustment> adjustments) {
     var values = series.values();
     var medianChange = RobustStatistics.median(RobustStatistics.differences(values));
     for (var step : steps.entrySet()) {

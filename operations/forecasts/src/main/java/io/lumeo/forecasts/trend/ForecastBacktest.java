@@ -37,7 +37,9 @@ public record ForecastBacktest(
     var horizon = Math.clamp(horizonSteps, 1, Math.max(1, values.length / 4));
     var methods = methods(series);
     var training =
-        methods.contains(ForecastMethod.WEEKLY_PATTERN) ? HoltWintersModel.MIN_VALUES : MIN_TRAINING_VALUES;
+        methods.contains(ForecastMethod.WEEKLY_PATTERN)
+            ? HoltWintersModel.MIN_VALUES
+            : MIN_TRAINING_VALUES;
     var origins = origins(Math.max(training, values.length / 3), values.length - horizon);
     var lines = new TheilSenLine[origins.length];
     Arrays.setAll(lines, i -> TheilSenLine.fit(Arrays.copyOf(values, origins[i])));
@@ -73,7 +75,9 @@ public record ForecastBacktest(
     for (var i = 0; i < origins.length; i++) {
       var known = origins[i];
       var fit =
-          method == ForecastMethod.THEIL_SEN_LINE ? lines[i] : TrendModel.of(method, Arrays.copyOf(values, known));
+          method == ForecastMethod.THEIL_SEN_LINE
+              ? lines[i]
+              : TrendModel.of(method, Arrays.copyOf(values, known));
       var extrapolation = Extrapolation.of(fit, lines[i], horizon);
       near.add(error(extrapolation, values, known, horizon));
       if (known + FAR_HORIZON_FACTOR * horizon <= values.length) {

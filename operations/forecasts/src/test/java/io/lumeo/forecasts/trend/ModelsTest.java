@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.SyntheticUsagePattern;
+import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.Arrays;

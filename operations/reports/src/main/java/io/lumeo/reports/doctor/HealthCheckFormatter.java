@@ -48,7 +48,8 @@ public final class HealthCheckFormatter {
 
   /// The problem and its figures, on one line.
   public static String headline(Problem problem) {
-    return oneLine(BuiltInAlertRules.of(problem.code()).isChecked() ? problem.detail() : problem.title());
+    return oneLine(
+        BuiltInAlertRules.of(problem.code()).isChecked() ? problem.detail() : problem.title());
   }
 
   /// The consequence, and the cause unless the [#headline] gives it.

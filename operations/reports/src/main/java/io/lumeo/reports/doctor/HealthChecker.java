@@ -1,7 +1,7 @@
 package io.lumeo.reports.doctor;
 
-import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
@@ -13,9 +13,9 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,7 +28,8 @@ public final class HealthChecker {
   ///
   /// @param advisor the advisor for the diagnosed inventory
   /// @param rules the rules with their configured thresholds
-  public static HealthCheckReport check(HealthCheckResult diagnosis, RemedyAdvisor advisor, List<AlertRule> rules) {
+  public static HealthCheckReport check(
+      HealthCheckResult diagnosis, RemedyAdvisor advisor, List<AlertRule> rules) {
     var inventory = diagnosis.inventory();
     var now = inventory.takenAt();
     var seen = new ArrayList<MetricSample>(StorageMetrics.of(inventory, List.of(), now));
@@ -47,7 +48,8 @@ public final class HealthChecker {
   }
 
   /// Adds the results of the system-independent checks to the system's own.
-  public static HealthCheckResult withCommonChecks(HealthCheckResult diagnosis, RemedyAdvisor advisor) {
+  public static HealthCheckResult withCommonChecks(
+      HealthCheckResult diagnosis, RemedyAdvisor advisor) {
     var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();
     return JsonRecordMapper.with(
@@ -93,7 +95,8 @@ public final class HealthChecker {
       var store = volume.data();
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && store != null) {
         gauges.add(
-            UsageGauge.of(inventory.displayNameOf(volume) + " store", store, limits.snapshotStore()));
+            UsageGauge.of(
+                inventory.displayNameOf(volume) + " store", store, limits.snapshotStore()));
       }
     }
     return gauges;

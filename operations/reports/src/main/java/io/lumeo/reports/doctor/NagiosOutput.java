@@ -24,14 +24,13 @@ public record NagiosOutput(int exit, List<String> lines) {
   /// Formats a result.
   public static NagiosOutput of(HealthCheckReport result) {
     var problems =
-        result.problems().stream()
-            .filter(problem -> problem.severity() != Severity.INFO)
-            .toList();
+        result.problems().stream().filter(problem -> problem.severity() != Severity.INFO).toList();
     var lines = new ArrayList<String>();
     lines.add(head(result, problems) + " | " + performance(result));
     problems.stream()
         .skip(1)
-        .map(problem -> plain("%s: %s".formatted(problem.severity(), HealthCheckFormatter.headline(problem))))
+        .map(problem ->
+            plain("%s: %s".formatted(problem.severity(), HealthCheckFormatter.headline(problem))))
         .forEach(lines::add);
     return new NagiosOutput(exit(problems), lines);
   }
@@ -63,8 +62,7 @@ public record NagiosOutput(int exit, List<String> lines) {
   }
 
   private static String performance(HealthCheckReport result) {
-    var gauges =
-        result.gauges().stream().map(NagiosOutput::gauge).collect(Collectors.joining(" "));
+    var gauges = result.gauges().stream().map(NagiosOutput::gauge).collect(Collectors.joining(" "));
     return (gauges
             + " critical=%d;;0;0 warnings=%d;0;;0 notes=%d;;;0"
                 .formatted(

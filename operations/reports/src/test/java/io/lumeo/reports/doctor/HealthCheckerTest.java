@@ -115,7 +115,8 @@ class HealthCheckerTest {
           return host.examine(BuiltInAlertRules.defaults(), shell).problems();
         })
         .flatMap(Problem::remedies)
-        .filteredOn(advice -> advice.kind() == Remedy.Kind.READ_ONLY && !advice.action().isBuiltIn())
+        .filteredOn(
+            advice -> advice.kind() == Remedy.Kind.READ_ONLY && !advice.action().isBuiltIn())
         .map(Remedy::text)
         .anyMatch(command -> command.startsWith("ssh db1 'pvs -o+pv_missing"))
         .allMatch(command -> command.startsWith("ssh db1 "));
@@ -123,7 +124,8 @@ class HealthCheckerTest {
 
   @Test
   void remedyDoesNotDependOnPoolName() {
-    var host = new SampleHost().poolData(0.75).pool(it -> JsonRecordMapper.with(it, "name", "metadata0"));
+    var host =
+        new SampleHost().poolData(0.75).pool(it -> JsonRecordMapper.with(it, "name", "metadata0"));
     assertThat(host.examine().problems())
         .filteredOn(finding -> finding.code() == ProblemCode.SNAPSHOTS_REFUSED)
         .flatMap(SampleHost::changes)
@@ -136,7 +138,9 @@ class HealthCheckerTest {
     var advice =
         List.of(RemedyAction.RUN_PROGRAM.of(command).withInstruction("Get them back: {command}"));
     var finding = Problem.of(ProblemCode.RESTORE_UNFINISHED, "c", "kept").withRemedies(advice);
-    assertThat(HealthCheckFormatter.lines(new HealthCheckReport("c", Instant.EPOCH, List.of(finding), List.of())))
+    assertThat(
+            HealthCheckFormatter.lines(
+                new HealthCheckReport("c", Instant.EPOCH, List.of(finding), List.of())))
         .map(String::strip)
         .containsSequence("Get them back:", "$ " + command);
   }
@@ -158,14 +162,16 @@ class HealthCheckerTest {
             CRITICAL,
             "vg/pool",
             host ->
-                host.poolHealth(HealthStatus.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
+                host.poolHealth(
+                    HealthStatus.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
             "given up",
             "repair-lvm-pool vg/pool"),
         row(
             ProblemCode.POOL_READ_ONLY,
             CRITICAL,
             "vg/pool",
-            host -> host.poolMetadata(0.97).poolHealth(HealthStatus.State.READ_ONLY, "takes no writes"),
+            host ->
+                host.poolMetadata(0.97).poolHealth(HealthStatus.State.READ_ONLY, "takes no writes"),
             "takes no writes",
             "extend-pool-metadata vg/pool 256M"),
         row(
@@ -186,7 +192,8 @@ class HealthCheckerTest {
             CRITICAL,
             "vg/pool",
             host ->
-                host.needsCheck().poolHealth(HealthStatus.State.DEGRADED, "the metadata need a check"),
+                host.needsCheck()
+                    .poolHealth(HealthStatus.State.DEGRADED, "the metadata need a check"),
             "need a check"),
         row(
             ProblemCode.VOLUME_DEGRADED,
@@ -194,13 +201,16 @@ class HealthCheckerTest {
             "vg/pool",
             host ->
                 host.poolHealth(
-                    HealthStatus.State.DEGRADED, "a device is missing; run `lvconvert --repair vg/pool`"),
+                    HealthStatus.State.DEGRADED,
+                    "a device is missing; run `lvconvert --repair vg/pool`"),
             "a device is missing"),
         row(
             ProblemCode.POOL_INACTIVE,
             INFO,
             "vg/pool",
-            host -> host.poolHealth(HealthStatus.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
+            host ->
+                host.poolHealth(
+                    HealthStatus.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
             "inactive"),
         row(
             ProblemCode.TRANSACTION_ID_MISMATCH,
@@ -339,7 +349,9 @@ class HealthCheckerTest {
             "vg/old",
             host ->
                 host.classic("old", 1)
-                    .change("old", v -> with(v, new HealthStatus(HealthStatus.State.INVALID, "overflowed"))),
+                    .change(
+                        "old",
+                        v -> with(v, new HealthStatus(HealthStatus.State.INVALID, "overflowed"))),
             "overflowed"),
         row(
             ProblemCode.SNAPSHOT_FULL,
@@ -420,7 +432,9 @@ class HealthCheckerTest {
             CRITICAL,
             "vg/night",
             host ->
-                host.change("night", v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "merge failed")))
+                host.change(
+                        "night",
+                        v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "merge failed")))
                     .lvm
                     .set("night", "lv_merge_failed", 1),
             "merge failed"));
@@ -433,14 +447,18 @@ class HealthCheckerTest {
             CRITICAL,
             "vg/root",
             host ->
-                host.change("root", v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "device gone"))),
+                host.change(
+                    "root",
+                    v -> with(v, new HealthStatus(HealthStatus.State.FAILED, "device gone"))),
             "device gone"),
         row(
             ProblemCode.VOLUME_FAILED,
             CRITICAL,
             "vg/root",
             host ->
-                host.change("root", v -> with(v, new HealthStatus(HealthStatus.State.READ_ONLY, "no writes"))),
+                host.change(
+                    "root",
+                    v -> with(v, new HealthStatus(HealthStatus.State.READ_ONLY, "no writes"))),
             "no writes"),
         row(
             ProblemCode.VOLUME_DEGRADED,
@@ -556,7 +574,8 @@ class HealthCheckerTest {
                         g.sequence(),
                         null,
                         g.tags(),
-                        new HealthStatus(HealthStatus.State.DEGRADED, "1 of the devices is missing"),
+                        new HealthStatus(
+                            HealthStatus.State.DEGRADED, "1 of the devices is missing"),
                         g.capabilities())),
             "is missing 1 of its devices"),
         row(
@@ -777,7 +796,8 @@ class HealthCheckerTest {
   @Test
   void theConfiguredThresholdsHold() {
     var early =
-        BuiltInAlertRules.of(ProblemCode.POOL_DATA_FULL).withSteps(List.of(new AlertRule.Step(CRITICAL, 0.2)));
+        BuiltInAlertRules.of(ProblemCode.POOL_DATA_FULL)
+            .withSteps(List.of(new AlertRule.Step(CRITICAL, 0.2)));
     assertThat(new SampleHost().examine(List.of(early)).problems())
         .extracting(Problem::code, Problem::severity)
         .containsExactly(tuple(ProblemCode.POOL_DATA_FULL, CRITICAL));
@@ -861,7 +881,9 @@ class HealthCheckerTest {
             List.of());
     var lvm = new SampleHost().lvm;
     var advisor = SampleHost.accepting(withoutPool);
-    assertThat(HealthChecker.check(lvm.diagnose(advisor), advisor, BuiltInAlertRules.defaults()).problems())
+    assertThat(
+            HealthChecker.check(lvm.diagnose(advisor), advisor, BuiltInAlertRules.defaults())
+                .problems())
         .extracting(Problem::code, Problem::severity)
         .containsExactly(tuple(ProblemCode.GROUP_FULL, INFO));
   }

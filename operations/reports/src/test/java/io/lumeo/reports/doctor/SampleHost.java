@@ -11,10 +11,10 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +50,10 @@ final class SampleHost {
             new Pool.AutoExtendRule(70, 20, true, null),
             HealthStatus.ok()));
     add(volume("root", Volume.Kind.THICK, "G", 10 * GIB), "/", new SpaceUsage(9 * GIB, 4 * GIB));
-    add(volume("data", Volume.Kind.THIN, "P", 30 * GIB), "/srv/data", new SpaceUsage(28 * GIB, GIB));
+    add(
+        volume("data", Volume.Kind.THIN, "P", 30 * GIB),
+        "/srv/data",
+        new SpaceUsage(28 * GIB, GIB));
     volumes.put("night", night());
 
     device("/dev/sda", "vg", 100 * GIB, 40 * GIB, 100 * GIB + 4 * MIB, true, false);
@@ -94,7 +97,10 @@ final class SampleHost {
   }
 
   private static Pool pool(
-      SpaceUsage data, @Nullable SpaceUsage metadata, Pool.@Nullable AutoExtendRule self, HealthStatus health) {
+      SpaceUsage data,
+      @Nullable SpaceUsage metadata,
+      Pool.@Nullable AutoExtendRule self,
+      HealthStatus health) {
     return new Pool(
         "P",
         "pool",
@@ -276,7 +282,11 @@ final class SampleHost {
     }
     devices.add(
         new Inventory.Device(
-            path, path, groupName.isEmpty() ? "" : "G", new SpaceUsage(size, size - free), missing));
+            path,
+            path,
+            groupName.isEmpty() ? "" : "G",
+            new SpaceUsage(size, size - free),
+            missing));
     return this;
   }
 
@@ -390,7 +400,9 @@ final class SampleHost {
 
   static HealthCheckReport examine(Inventory inventory) {
     return HealthChecker.check(
-        new HealthCheckResult(inventory, List.of()), accepting(inventory), BuiltInAlertRules.defaults());
+        new HealthCheckResult(inventory, List.of()),
+        accepting(inventory),
+        BuiltInAlertRules.defaults());
   }
 
   /// Shows which change is asked for. What a real planner makes of it is in `DoctorOnLvmIT`.

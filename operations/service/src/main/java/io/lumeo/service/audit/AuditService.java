@@ -1,13 +1,13 @@
 package io.lumeo.service.audit;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.local.LocalServiceContext;
@@ -167,7 +167,8 @@ public record AuditService(LocalServiceContext context) {
   }
 
   private boolean isRecorded(AuditTarget target) throws IOException {
-    return !find(target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path()))).isEmpty();
+    return !find(target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path())))
+        .isEmpty();
   }
 
   /// The records that match one of the queries, the latest first.

@@ -1,11 +1,11 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.ChangeService;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BackupListing;
+import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.S3ObjectStore;
 import io.lumeo.copies.buckets.SnapshotBackup;
@@ -44,7 +44,8 @@ public final class BackupBucketService implements AutoCloseable {
   ///
   /// @param url `s3://BUCKET/PREFIX`
   /// @throws StorageSystemException if the URL or the credentials are invalid
-  public static BackupBucketService open(LocalServiceContext context, String url) throws StorageSystemException {
+  public static BackupBucketService open(LocalServiceContext context, String url)
+      throws StorageSystemException {
     return new BackupBucketService(
         context, S3ObjectStore.open(BucketUrl.parse(url), context.environment().environment()));
   }
@@ -80,7 +81,8 @@ public final class BackupBucketService implements AutoCloseable {
     for (var name : names) {
       if (contents.unreadable().containsKey(name)) {
         throw new StorageSystemException.Refused(
-            "cannot move %s to the trash because it is unreadable; delete it with --now".formatted(name));
+            "cannot move %s to the trash because it is unreadable; delete it with --now"
+                .formatted(name));
       }
       var copy = contents.find(name);
       chosen.put(copy.id(), copy);
@@ -173,7 +175,8 @@ public final class BackupBucketService implements AutoCloseable {
 
     try (var progress = context.progress(ProgressKind.TRANSFER)) {
       return new DeletedBackups(
-          description, runAudited(verb, "permanently delete", copies, () -> operation.run(progress)));
+          description,
+          runAudited(verb, "permanently delete", copies, () -> operation.run(progress)));
     }
   }
 
@@ -185,7 +188,10 @@ public final class BackupBucketService implements AutoCloseable {
 
   /// @param copies backup names by ID
   private <T> T runAudited(
-      String verb, String action, Map<String, String> copies, ChangeService.UnplannedChange<T> change)
+      String verb,
+      String action,
+      Map<String, String> copies,
+      ChangeService.UnplannedChange<T> change)
       throws StorageSystemException, IOException {
     var changes = context.changes(configuration());
     var author = context.author();

@@ -1,16 +1,16 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.CopyResult;
 import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.SnapshotDownloader;
 import io.lumeo.copies.buckets.SnapshotBackup;
+import io.lumeo.copies.buckets.SnapshotDownloader;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -40,8 +40,10 @@ record BackupRestorer(LocalServiceContext context) {
           CopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
       if (destination.needsPool()) {
         if (context.dryRun()) {
-          var description = "create a pool and download " + HumanFormat.bytes(copy.manifest().dataBytes());
-          return List.of(OperationResult.dryRun(destination.system(), copy.manifest().name(), description));
+          var description =
+              "create a pool and download " + HumanFormat.bytes(copy.manifest().dataBytes());
+          return List.of(
+              OperationResult.dryRun(destination.system(), copy.manifest().name(), description));
         }
         lines.add(destination.createPool());
       }
@@ -63,7 +65,11 @@ record BackupRestorer(LocalServiceContext context) {
   }
 
   private OperationResult download(
-      SnapshotCopyRun run, BackupRepository bucket, SnapshotBackup copy, CopyTarget there, String name)
+      SnapshotCopyRun run,
+      BackupRepository bucket,
+      SnapshotBackup copy,
+      CopyTarget there,
+      String name)
       throws StorageSystemException, IOException {
     var host = there.host();
     SnapshotCopyRun.checkReadable(host);

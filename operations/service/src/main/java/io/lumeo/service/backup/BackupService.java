@@ -7,8 +7,8 @@ import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.SnapshotUploader;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
@@ -55,7 +55,8 @@ public record BackupService(LocalServiceContext context) {
   ///
   /// @throws StorageSystemException if the target is a bucket or the comparison fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotReport compare(StorageAddress source, String target) throws StorageSystemException, IOException {
+  public SnapshotReport compare(StorageAddress source, String target)
+      throws StorageSystemException, IOException {
     if (BucketUrl.hasScheme(target)) {
       throw new StorageSystemException.Unsupported(
           "backups in a bucket cannot be compared, only verified against their checksums",
@@ -89,7 +90,9 @@ public record BackupService(LocalServiceContext context) {
         results.add(source.done(describe(bucket, done)));
         var address = new StorageAddress(bucket.name(), done.backup().shortId());
         return CopyReport.of(
-            found, results, new CopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
+            found,
+            results,
+            new CopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
       } catch (StorageSystemException failure) {
         copies().warnIfTaken(found, source);
         throw failure;
@@ -129,14 +132,16 @@ public record BackupService(LocalServiceContext context) {
             HumanFormat.bytes(done.sentBytes()));
   }
 
-  private OperationResult dryRun(ResolvedSnapshot found, BackupRepository bucket) throws StorageSystemException {
+  private OperationResult dryRun(ResolvedSnapshot found, BackupRepository bucket)
+      throws StorageSystemException {
     if (!found.snapshot().isSnapshot()) {
       var _ = bucket.contents();
       var _ = found.host().system().plan(copies().snapshotChange(found));
       return found.dryRun("take a snapshot and copy it to " + bucket.name());
     }
     var bytes = HumanFormat.bytes(uploadOf(found, bucket).dryRun());
-    return found.dryRun("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
+    return found.dryRun(
+        "read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
   }
 
   /// A user who specifies `photos.img` expects a file, but would get a pool directory of that name.
@@ -148,8 +153,8 @@ public record BackupService(LocalServiceContext context) {
     var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
     throw new StorageException.InvalidArgument(
         ("the target must be a pool, not an image file; append '/' for a pool directory, or"
-            + " create an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s"
-            + " | head -n 1)\" %s")
+                + " create an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s"
+                + " | head -n 1)\" %s")
             .formatted(
                 image.group(1) == null ? "raw" : image.group(1),
                 export.command(),

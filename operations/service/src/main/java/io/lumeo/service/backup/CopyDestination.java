@@ -1,8 +1,8 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
@@ -36,8 +36,8 @@ public record CopyDestination(String system, Optional<String> pool) {
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
           ("%1$s is a device, but the target must be a directory; if the device is blank,"
-              + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
-              + " /mnt/backup")
+                  + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
+                  + " /mnt/backup")
               .formatted(HumanFormat.shellQuote(text), command));
     }
     if (StorageAddress.isUnsupportedUrl(text)) {
@@ -57,8 +57,8 @@ public record CopyDestination(String system, Optional<String> pool) {
     if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
       throw new StorageException.InvalidArgument(
           ("cannot copy directly to a remote directory; specify a thin pool on that host"
-              + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
-              + " %s ./remote")
+                  + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
+                  + " %s ./remote")
               .formatted(system, HumanFormat.shellQuote(text), command));
     }
     if (system.isEmpty() || system.startsWith("-")) {
@@ -103,7 +103,9 @@ public record CopyDestination(String system, Optional<String> pool) {
 
   /// Creates the pool.
   OperationResult createPool() throws IOException {
-    var size = HumanFormat.bytes(PoolProvisioner.createIn(StorageAddress.directoryOf(system).orElseThrow()));
+    var size =
+        HumanFormat.bytes(
+            PoolProvisioner.createIn(StorageAddress.directoryOf(system).orElseThrow()));
     return OperationResult.done(
         system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }

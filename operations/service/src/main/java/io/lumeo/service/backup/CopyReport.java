@@ -18,7 +18,8 @@ public record CopyReport(
   /// @param sourcePool the source's pool as a target argument, for copying back
   public record CopyLocation(StorageAddress address, boolean inBucket, String sourcePool) {}
 
-  static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {
+  static CopyReport of(
+      ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {
     return new CopyReport(
         results, new SnapshotReport(found.snapshot(), found.name(), results), copy);
   }

@@ -1,7 +1,7 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.migration.VolumeMigrator.Target;
 import io.lumeo.agent.runs.CopyTarget;
@@ -34,7 +34,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   /// Finds a migration by its ID or by the original name of its volume.
   ///
   /// @throws IOException if no migration or more than one matches, or the configuration cannot be
-  ///     read
+  ///   read
   public VolumeMigration find(StorageAddress address) throws IOException {
     var configuration = migrations.store().read();
     var host =
@@ -49,7 +49,9 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
     if (found.isEmpty()) {
       throw new StorageException.NotFound(
           "no migration of %s is in progress".formatted(address.quoted()),
-          RemedyAction.LIST_MIGRATIONS.of().withInstruction("list the migrations with '{command}'"));
+          RemedyAction.LIST_MIGRATIONS
+              .of()
+              .withInstruction("list the migrations with '{command}'"));
     }
     if (found.size() > 1) {
       throw new StorageException.InvalidArgument(
@@ -65,7 +67,8 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
   /// @throws StorageSystemException if the volume cannot be migrated to the target
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public MigrationStartResult start(StorageAddress address, String target, @Nullable String name, String schedule)
+  public MigrationStartResult start(
+      StorageAddress address, String target, @Nullable String name, String schedule)
       throws StorageSystemException, IOException, InterruptedException {
     var configuration = migrations.store().read();
     var names = context.readConfigured(address.system());
@@ -81,7 +84,8 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         var endpoints = migrations.endpoints(running);
         checkSame(endpoints, destination, name);
         var transferred = isDry ? null : migrations.catchUp(endpoints);
-        return new MigrationStartResult("catch up: " + running.id(), isDry ? null : endpoints.status(), transferred);
+        return new MigrationStartResult(
+            "catch up: " + running.id(), isDry ? null : endpoints.status(), transferred);
       }
     }
     VolumeMigration.checkArrivalFinished(configuration, volume); // before a pool is created
@@ -102,7 +106,8 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         action, isDry ? null : migrations.status(started.migration()), started.transferredBytes());
   }
 
-  private CopyDestination destination(StorageAddress address, String target, Configuration configuration)
+  private CopyDestination destination(
+      StorageAddress address, String target, Configuration configuration)
       throws StorageSystemException, IOException {
     return configuration.hosts().stream().anyMatch(host -> host.name().equals(target))
         ? new CopyDestination(target, Optional.empty())
@@ -116,7 +121,8 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
       CopyDestination destination, @Nullable String name, Configuration configuration)
       throws StorageSystemException, IOException {
     var system = destination.system();
-    var directory = StorageAddress.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
+    var directory =
+        StorageAddress.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
     var listed =
         directory.isPresent()
             ? PoolConfiguration.hostOf(configuration, directory.get())
@@ -143,11 +149,13 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         || (name != null && !name.equals(migration.settings().name()))
         || !isSamePool(endpoints, target(destination, name, endpoints.configuration()))) {
       throw new StorageSystemException.Refused(
-          "the volume is already being migrated to %s; finish or cancel that migration first".formatted(migration.destination()));
+          "the volume is already being migrated to %s; finish or cancel that migration first"
+              .formatted(migration.destination()));
     }
   }
 
-  private static boolean isSamePool(Endpoints endpoints, Target wanted) throws StorageSystemException {
+  private static boolean isSamePool(Endpoints endpoints, Target wanted)
+      throws StorageSystemException {
     return wanted
             .host()
             .location()

@@ -4,12 +4,12 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.migration.MigrationCutover;
-import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.MigrationStatus;
+import io.lumeo.agent.migration.MovedVolume;
+import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.migration.VolumeMigrator.Target;
-import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -18,8 +18,8 @@ import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.HostResults;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.config.ConfigurationStore;
@@ -44,7 +44,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// A migration that has started or caught up, or would in a dry run.
   ///
   /// @param transferredBytes null if the agent copies the data
-  public record StartedMigration(VolumeMigration migration, List<String> warnings, @Nullable Long transferredBytes) {
+  public record StartedMigration(
+      VolumeMigration migration, List<String> warnings, @Nullable Long transferredBytes) {
     /// The title of the migration, followed by the warnings.
     public String summary() {
       return migration.policy().title() + SnapshotCopyRun.suffix(warnings);
@@ -86,7 +87,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public MigrationStatus status(VolumeMigration migration) throws StorageSystemException, IOException {
+  public MigrationStatus status(VolumeMigration migration)
+      throws StorageSystemException, IOException {
     return endpoints(migration).status();
   }
 
@@ -118,11 +120,13 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws StorageSystemException if the volume stays in use or the cutover fails
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Optional<MovedVolume> finish(VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
+  public Optional<MovedVolume> finish(
+      VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
       throws StorageSystemException, IOException, InterruptedException {
     var endpoints = endpoints(migration);
     if (context.dryRun()) {
-      migrator(ProgressMonitor.none(), false).validateFinish(endpoints, stop.isPresent() || timeout.isPositive());
+      migrator(ProgressMonitor.none(), false)
+          .validateFinish(endpoints, stop.isPresent() || timeout.isPositive());
       return Optional.empty();
     }
     return Optional.of(
@@ -136,7 +140,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Deletes the copies and snapshots of a migration, after confirmation.
   ///
   /// @param name of the migration in that confirmation
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
   public CancelledMigration cancel(VolumeMigration migration, String name)
@@ -153,9 +158,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   }
 
   /// Takes a snapshot. Returns the bytes copied, or null if an agent copies it.
-  @Nullable Long catchUp(Endpoints endpoints) throws StorageSystemException, IOException, InterruptedException {
+  @Nullable Long catchUp(Endpoints endpoints)
+      throws StorageSystemException, IOException, InterruptedException {
     if (!context.hasAgent(endpoints.configuration())) {
-      context.warn("taking and transferring a snapshot; if interrupted, run the same command to resume");
+      context.warn(
+          "taking and transferring a snapshot; if interrupted, run the same command to resume");
       return run(endpoints, false, migrator -> migrator.catchUp(endpoints));
     }
     context.warn(
@@ -175,7 +182,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     return Endpoints.of(new ServiceMigrationContext(false), store.read(), migration);
   }
 
-  private <T> T run(Endpoints endpoints, boolean audits, VolumeMigrator.Work<VolumeMigrator, T> work)
+  private <T> T run(
+      Endpoints endpoints, boolean audits, VolumeMigrator.Work<VolumeMigrator, T> work)
       throws StorageSystemException, IOException, InterruptedException {
     try (var progress = context.progress(ProgressKind.MIGRATION)) {
       return work.with(migrator(progress, audits));
@@ -188,7 +196,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   }
 
   private VolumeMigrator migrator(ProgressMonitor progress, boolean audits) throws IOException {
-    return new VolumeMigrator(new ServiceMigrationContext(audits), context.author(), context.time(), progress);
+    return new VolumeMigrator(
+        new ServiceMigrationContext(audits), context.author(), context.time(), progress);
   }
 
   private static String describe(MigrationCutover.Stage stage) {
@@ -223,11 +232,15 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     public void edit(String verb, String policy, VolumeMigrator.Edit edit)
         throws StorageSystemException, IOException {
       new PolicyService(context)
-          .edit(store, reason, editor -> new PolicyService.EditedSources(verb, policy, edit.of(editor)));
+          .edit(
+              store,
+              reason,
+              editor -> new PolicyService.EditedSources(verb, policy, edit.of(editor)));
     }
 
     @Override
-    public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
+    public void checkWritable(List<ConfigFileText> sources)
+        throws StorageSystemException, IOException {
       store.checkWritable(sources);
     }
 
@@ -240,8 +253,12 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     @Override
     public AdmissionCheck guards(Endpoints endpoints) {
       return (system, change) -> {
-        var host = system.name().equals(endpoints.source().name()) ? endpoints.source() : endpoints.target();
-        return ManualChangeChecks.of(context, host, Optional.of(endpoints.configuration())).check(system, change);
+        var host =
+            system.name().equals(endpoints.source().name())
+                ? endpoints.source()
+                : endpoints.target();
+        return ManualChangeChecks.of(context, host, Optional.of(endpoints.configuration()))
+            .check(system, change);
       };
     }
 

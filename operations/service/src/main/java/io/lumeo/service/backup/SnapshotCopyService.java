@@ -1,10 +1,10 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.copies.CopyResult;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StateSession;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
@@ -49,7 +49,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {
       if (context.dryRun()) {
-        var description = "create a pool in %s and transfer all data".formatted(destination.system());
+        var description =
+            "create a pool in %s and transfer all data".formatted(destination.system());
         return CopyReport.of(found, List.of(found.dryRun(description)), null);
       }
       results.add(destination.createPool());
@@ -71,7 +72,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
         return CopyReport.of(
             found,
             results,
-            new CopyReport.CopyLocation(new StorageAddress(target.host().name(), path), false, sourcePool(source)));
+            new CopyReport.CopyLocation(
+                new StorageAddress(target.host().name(), path), false, sourcePool(source)));
       } catch (StorageSystemException failure) {
         warnIfTaken(found, source);
         throw failure;
@@ -128,7 +130,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
   }
 
-  private OperationResult dryRun(SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job)
+  private OperationResult dryRun(
+      SnapshotCopyRun run, ResolvedSnapshot found, SnapshotCopyRun.Job job)
       throws StorageSystemException, IOException {
     var target = job.to();
     var warnings = SnapshotCopyRun.planWarnings(found.host(), found.snapshot(), target);
@@ -155,7 +158,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var change = snapshotChange(volume);
     var system = volume.host().system();
     workspace.changes().change(system, context.author(), change);
-    var names = new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
+    var names =
+        new VolumeNameResolver(system.inventory(), volume.names().system(), volume.system());
     var taken = names.snapshot(change.volume() + "@" + change.name());
     var found =
         new ResolvedSnapshot(
@@ -170,7 +174,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     if (!pool.isThin()) {
       throw new StorageSystemException.Unsupported(
           ("%s is not a thin volume, so its changed blocks are not tracked; move it to a"
-              + " thin pool, or copy its files")
+                  + " thin pool, or copy its files")
               .formatted(found.name()));
     }
     var wanted = volume.name() + "-" + UTC.format(context.now());
@@ -202,6 +206,8 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
     var system = source.system();
-    return StorageAddress.directoryOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
+    return StorageAddress.directoryOf(system).isPresent()
+        ? system
+        : system + ":" + inventory.nameOf(pool);
   }
 }

@@ -4,11 +4,11 @@ import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SystemHandle;
 import io.lumeo.service.UserInteraction;
-import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
@@ -49,18 +49,22 @@ public final class ChangeRunner {
 
   /// Applies one change, or plans it in a dry run.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport runOne(ServiceContext context, String system, InventoryFunction<Change> change)
+  public static ChangeReport runOne(
+      ServiceContext context, String system, InventoryFunction<Change> change)
       throws StorageSystemException, IOException {
     return run(context, system, names -> ChangeSet.of(change.apply(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport run(ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
+  public static ChangeReport run(
+      ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
       throws StorageSystemException, IOException {
     var target = context.open(system);
     try {
@@ -70,7 +74,8 @@ public final class ChangeRunner {
     }
   }
 
-  private ChangeReport applyAll(InventoryFunction<ChangeSet> lookup) throws StorageSystemException, IOException {
+  private ChangeReport applyAll(InventoryFunction<ChangeSet> lookup)
+      throws StorageSystemException, IOException {
     apply(inventory -> {
       requester.setAudited(false);
       request = lookup.apply(target.resolverFactory().apply(inventory));
@@ -88,7 +93,8 @@ public final class ChangeRunner {
     return report(all);
   }
 
-  private void apply(ChangeRequest.ChangeFactory factory) throws StorageSystemException, IOException {
+  private void apply(ChangeRequest.ChangeFactory factory)
+      throws StorageSystemException, IOException {
     results.add(PlanProgress.runWithRetries(requester, progress -> attempt(factory, progress)));
   }
 
@@ -112,8 +118,10 @@ public final class ChangeRunner {
     }
   }
 
-  private AdmissionCheck.Verdict admit(StorageSystem system, Change change) throws StorageSystemException {
-    var verdict = ManualChangeChecks.of(context, target.host(), target.configuration()).check(system, change);
+  private AdmissionCheck.Verdict admit(StorageSystem system, Change change)
+      throws StorageSystemException {
+    var verdict =
+        ManualChangeChecks.of(context, target.host(), target.configuration()).check(system, change);
     requester.setAudited(verdict instanceof AdmissionCheck.Rejected);
     return verdict;
   }
@@ -148,7 +156,8 @@ public final class ChangeRunner {
         deselections.addAll(policies.deselections(before.volume(uuid).orElseThrow(), name, before));
       }
     }
-    var idle = deleted.isEmpty() ? List.<String>of() : policies.policiesSelectingOnly(deleted, before);
+    var idle =
+        deleted.isEmpty() ? List.<String>of() : policies.policiesSelectingOnly(deleted, before);
     return new ChangeReport(results, done.summary(), done.hints(), idle, deselections);
   }
 }

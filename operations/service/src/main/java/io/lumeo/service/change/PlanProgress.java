@@ -28,13 +28,16 @@ final class PlanProgress implements ProgressMonitor {
   }
 
   /// Runs the work. An attempt that finds its object busy has changed nothing, so it is repeated.
-  static <T> T runWithRetries(UserInteraction requester, PlanAttempt<T> work) throws StorageSystemException, IOException {
+  static <T> T runWithRetries(UserInteraction requester, PlanAttempt<T> work)
+      throws StorageSystemException, IOException {
     var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
     while (true) {
       try (var listener = requester.progress(ProgressKind.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
       } catch (StorageSystemException.Busy busy) {
-        if (requester.busyTimeout().isZero() || requester.stop().isRequested() || !retries.awaitNextAttempt()) {
+        if (requester.busyTimeout().isZero()
+            || requester.stop().isRequested()
+            || !retries.awaitNextAttempt()) {
           throw busy;
         }
       } catch (StorageSystemException.Cancelled cancelled) {

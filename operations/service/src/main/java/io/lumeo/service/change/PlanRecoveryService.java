@@ -5,8 +5,8 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PlanView;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
@@ -35,7 +35,8 @@ public record PlanRecoveryService(LocalServiceContext context) {
 
   /// Completes a plan, or with `undo` rolls it back after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport recover(String system, String id, boolean undo)
       throws StorageSystemException, IOException {
@@ -45,7 +46,8 @@ public record PlanRecoveryService(LocalServiceContext context) {
     if (context.dryRun()) {
       return new ChangeReport(
           List.of(
-              new ChangeResult(unfinished.plan(), Optional.of(storage.inventory()), Optional.empty())));
+              new ChangeResult(
+                  unfinished.plan(), Optional.of(storage.inventory()), Optional.empty())));
     }
     if (undo) {
       context.confirm("the completed steps of plan %s will be rolled back".formatted(id));
@@ -64,7 +66,8 @@ public record PlanRecoveryService(LocalServiceContext context) {
         List.of(new ChangeResult(unfinished.plan(), Optional.empty(), Optional.of(outcome))));
   }
 
-  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageSystemException {
+  private static UnfinishedPlan find(StorageSystem system, String id)
+      throws StorageSystemException {
     return system.unfinishedPlans().stream()
         .filter(unfinished -> unfinished.plan().id().equals(id))
         .findFirst()

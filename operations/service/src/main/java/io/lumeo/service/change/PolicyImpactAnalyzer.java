@@ -100,7 +100,8 @@ record PolicyImpactAnalyzer(String host, Optional<Configuration> configuration) 
   /// Includes the file and the host, so that the command works in any directory.
   private List<String> options(List<String> paths) {
     var arguments = new ArrayList<String>();
-    paths.forEach(path -> arguments.addAll(List.of("--volume", new StorageAddress(host, path).toString())));
+    paths.forEach(
+        path -> arguments.addAll(List.of("--volume", new StorageAddress(host, path).toString())));
     configuration
         .flatMap(Configuration::file)
         .ifPresent(file -> arguments.addAll(List.of("--config", file.toString())));

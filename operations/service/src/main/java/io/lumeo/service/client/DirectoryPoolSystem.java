@@ -2,18 +2,18 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
-import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeInspector;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
@@ -49,7 +49,8 @@ public final class DirectoryPoolSystem extends ForwardingStorageSystem {
       RandomGenerator random) {
     this(
         directory,
-        new PoolStorageSystem(name, files(directory), new NbdOverlayInspector(host), state, clock, random));
+        new PoolStorageSystem(
+            name, files(directory), new NbdOverlayInspector(host), state, clock, random));
   }
 
   private DirectoryPoolSystem(Path directory, PoolStorageSystem local) {
@@ -163,12 +164,14 @@ public final class DirectoryPoolSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return change(target -> target.resume(unfinished, progress));
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return change(target -> target.undo(unfinished, progress));
   }
 

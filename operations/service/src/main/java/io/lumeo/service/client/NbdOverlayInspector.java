@@ -60,7 +60,7 @@ public record NbdOverlayInspector(VolumeInspector host, long scratchBytes)
   private static StorageSystemException outOfSpace(IOException cause) {
     return new StorageSystemException.OutOfSpace(
         ("cannot write the inspection's temporary files: %s; free space in the temporary"
-            + " directory, or inspect a clone manually")
+                + " directory, or inspect a clone manually")
             .formatted(cause.getMessage()),
         0);
   }

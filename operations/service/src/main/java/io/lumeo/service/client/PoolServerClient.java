@@ -53,12 +53,18 @@ public final class PoolServerClient {
   /// @param limit the timeout of a query to a live server
   /// @param healthTimeout the timeout of a liveness check
   PoolServerClient(
-      RunningServer server, OwnerToken token, Duration probeInterval, Duration limit, Duration healthTimeout) {
+      RunningServer server,
+      OwnerToken token,
+      Duration probeInterval,
+      Duration limit,
+      Duration healthTimeout) {
     this.server = server;
     this.owner = token.owner();
     this.http = new PoolServerTransport(server.rest(), token);
-    this.queryTimeout = new ReadTimeout(probeInterval, limit, () -> server.requireAlive(healthTimeout));
-    this.operationTimeout = new ReadTimeout(probeInterval, null, () -> server.requireAlive(healthTimeout));
+    this.queryTimeout =
+        new ReadTimeout(probeInterval, limit, () -> server.requireAlive(healthTimeout));
+    this.operationTimeout =
+        new ReadTimeout(probeInterval, null, () -> server.requireAlive(healthTimeout));
   }
 
   /// The client of a directory's server, if one is [running][RunningServer#find].
@@ -106,7 +112,8 @@ public final class PoolServerClient {
     var all = new ArrayList<ExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
-          list(SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), ExportView.class);
+          list(
+              SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), ExportView.class);
       all.addAll(page);
       if (page.size() < PAGE_SIZE) {
         return all;
@@ -132,7 +139,7 @@ public final class PoolServerClient {
       if (!user.equals(owner)) {
         throw new StorageException.Denied(
             ("refusing to open '%s': the pool belongs to user %s, but its NBD socket is"
-                + " served by user %s; check who wrote its server.json")
+                    + " served by user %s; check who wrote its server.json")
                 .formatted(name, owner.getName(), user.getName()));
       }
       return client;
@@ -146,29 +153,42 @@ public final class PoolServerClient {
 
   <T> T get(String path, Class<T> type) throws StorageSystemException {
     return exchange(
-        false, () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, queryTimeout)), type));
+        false,
+        () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, queryTimeout)), type));
   }
 
   <T> List<T> list(String path, Class<T> type) throws StorageSystemException {
     return exchange(
-        false, () -> JsonRecordMapper.listFromTree(body(http.send("GET", path, null, queryTimeout)), type));
+        false,
+        () ->
+            JsonRecordMapper.listFromTree(body(http.send("GET", path, null, queryTimeout)), type));
   }
 
   /// Posts a short request.
   <T> T post(String path, @Nullable Object body, Class<T> type) throws StorageSystemException {
     return exchange(
-        false, () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, queryTimeout)), type));
+        false,
+        () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, queryTimeout)), type));
   }
 
   /// Posts a long-running request. If `progress` cancels it, the server stops at its next safe
   /// point.
-  <T> T postWithProgress(String path, @Nullable Object body, Class<T> type, String description, ProgressMonitor progress)
+  <T> T postWithProgress(
+      String path,
+      @Nullable Object body,
+      Class<T> type,
+      String description,
+      ProgressMonitor progress)
       throws StorageSystemException {
     if (progress.isCancelled()) {
       throw new StorageSystemException.Cancelled("stopped before it could " + description);
     }
     return exchange(
-        true, () -> JsonRecordMapper.fromTree(body(http.postWithProgress(path, body, description, progress, operationTimeout)), type));
+        true,
+        () ->
+            JsonRecordMapper.fromTree(
+                body(http.postWithProgress(path, body, description, progress, operationTimeout)),
+                type));
   }
 
   static String encode(String name) {
@@ -188,7 +208,8 @@ public final class PoolServerClient {
   }
 
   /// Runs a request and converts transport errors to storage exceptions.
-  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageSystemException {
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange)
+      throws StorageSystemException {
     try {
       return exchange.run();
     } catch (InvalidJsonException e) {
@@ -238,8 +259,11 @@ public final class PoolServerClient {
       case REFUSED -> new StorageSystemException.Refused(reason, steps);
       case UNSUPPORTED -> new StorageSystemException.Unsupported(reason, steps);
       case OUT_OF_SPACE -> new StorageSystemException.OutOfSpace(reason, 0, steps);
-      case DAMAGED -> new StorageSystemException.Damaged(reason, new IOException(error.title()), steps);
-      case PARTIAL -> new StorageSystemException.PartiallyApplied(reason, new IOException(error.title()), steps);
+      case DAMAGED ->
+          new StorageSystemException.Damaged(reason, new IOException(error.title()), steps);
+      case PARTIAL ->
+          new StorageSystemException.PartiallyApplied(
+              reason, new IOException(error.title()), steps);
       case FAILED -> new StorageSystemException.Unreachable(reason, steps);
       case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageSystemException.TimedOut(reason, steps);
       case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->

@@ -48,7 +48,11 @@ record PoolServerTransport(InetSocketAddress address, @Nullable OwnerToken token
   /// @throws ConnectException if nothing was sent
   /// @throws InterruptedIOException if `progress` stopped it
   Response postWithProgress(
-      String path, @Nullable Object body, String description, ProgressMonitor progress, ReadTimeout timeout)
+      String path,
+      @Nullable Object body,
+      String description,
+      ProgressMonitor progress,
+      ReadTimeout timeout)
       throws IOException {
     try (var socket = connect(timeout)) {
       var response = sendRequest(socket, "POST", path, body, JsonProgressStream.MEDIA_TYPE);
@@ -103,7 +107,7 @@ record PoolServerTransport(InetSocketAddress address, @Nullable OwnerToken token
     if (!expected.equals(response.header(OwnerToken.PROOF))) {
       throw new StorageException.Denied(
           ("the server at %s failed authentication, so the token was not sent; check which"
-              + " process is listening, and restart it if it is your server")
+                  + " process is listening, and restart it if it is your server")
               .formatted(SocketAddressFormatter.format(address)));
     }
   }
@@ -113,8 +117,8 @@ record PoolServerTransport(InetSocketAddress address, @Nullable OwnerToken token
   }
 
   /// Reports each line to `progress`; the last line is the response.
-  private static Response readProgressStream(InputStream in, String description, ProgressMonitor progress)
-      throws IOException {
+  private static Response readProgressStream(
+      InputStream in, String description, ProgressMonitor progress) throws IOException {
     var text = new ByteArrayOutputStream();
     while (text.size() <= MAX_BODY_BYTES) {
       int octet = in.read();

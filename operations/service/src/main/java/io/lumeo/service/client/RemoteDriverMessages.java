@@ -5,8 +5,8 @@ import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
 
-/// The request and response bodies between [RemotePoolSystem] and the server, other than the storage
-/// model's records.
+/// The request and response bodies between [RemotePoolSystem] and the server, other than the
+/// storage model's records.
 public final class RemoteDriverMessages {
 
   /// The path segment that stands for the served pool and its system, regardless of their names.
@@ -22,7 +22,7 @@ public final class RemoteDriverMessages {
   /// The computed exclusive space.
   ///
   /// @param exclusiveBytes the bytes that deleting each volume alone would free, by UUID; omits
-  ///     volumes that are gone or cannot be measured
+  ///   volumes that are gone or cannot be measured
   public record UsageView(Map<String, Long> exclusiveBytes) {}
 
   /// The interrupted plans of a system.

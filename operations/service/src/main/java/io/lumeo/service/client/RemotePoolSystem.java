@@ -15,22 +15,22 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
-import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.ChangeAuditContext;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -220,7 +220,10 @@ record RemotePoolSystem(
 
   @Override
   public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
-    return run(plan, "apply" + ChangeAuditContext.current().map(RemotePoolSystem::query).orElse(""), progress);
+    return run(
+        plan,
+        "apply" + ChangeAuditContext.current().map(RemotePoolSystem::query).orElse(""),
+        progress);
   }
 
   private static String query(ChangeAuditContext purpose) {
@@ -232,7 +235,8 @@ record RemotePoolSystem(
   }
 
   /// Sends only the plan's ID: the server executes only plans that it created.
-  private PlanOutcome run(Plan plan, String verb, ProgressMonitor progress) throws StorageSystemException {
+  private PlanOutcome run(Plan plan, String verb, ProgressMonitor progress)
+      throws StorageSystemException {
     var description = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
     var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
     return server.postWithProgress(path, null, PlanOutcome.class, description, progress);
@@ -245,24 +249,31 @@ record RemotePoolSystem(
     var begun =
         server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
             .filter(unfinished -> !CloneBasedInspector.isLeftover(unfinished))
-            .map(unfinished -> new UnfinishedPlan(withSystemName(unfinished.plan()), unfinished.begunAt(), unfinished.stepsDone()));
+            .map(unfinished ->
+                new UnfinishedPlan(
+                    withSystemName(unfinished.plan()),
+                    unfinished.begunAt(),
+                    unfinished.stepsDone()));
     return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return CloneBasedInspector.isLeftover(unfinished)
         ? inspections.apply(this).removeLeftover(unfinished)
         : run(unfinished.plan(), "finish", progress);
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return run(unfinished.plan(), "undo", progress);
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     return inspections.apply(this).inspect(request, progress);
   }
 }

@@ -60,7 +60,7 @@ public record RunningServer(
   /// closed or used by another instance, and the file in a copy of a served directory.
   ///
   /// @throws StorageException.Busy if the server holds the pool but does not respond, or runs in
-  ///     another network namespace
+  ///   another network namespace
   /// @throws StorageException.Denied if the file is not trusted
   public static Optional<RunningServer> find(Path directory) throws IOException {
     return find(directory, HEALTH_TIMEOUT);
@@ -115,7 +115,7 @@ public record RunningServer(
       }
       throw new StorageException.Busy(
           ("the server for %s (process %d) is running but not responding; check whether it"
-              + " is suspended or overloaded")
+                  + " is suspended or overloaded")
               .formatted(directory, pid));
     } catch (IOException _) {
       return false;
@@ -130,7 +130,7 @@ public record RunningServer(
     if (isVisible || hasListeningSocket(dir, directory)) {
       throw new StorageException.Busy(
           ("cannot reach the server for %s because it runs in another network namespace;"
-              + " run this command %s")
+                  + " run this command %s")
               .formatted(
                   directory,
                   isVisible

@@ -26,7 +26,8 @@ public final class ServedPoolMarker {
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
     try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
-      dir.write(markerName(files), text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
+      dir.write(
+          markerName(files), text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
     }
   }
 
@@ -58,7 +59,9 @@ public final class ServedPoolMarker {
   private static Optional<Path> readMarker(PoolFiles files) throws IOException {
     try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
       var lines =
-          new String(dir.read(markerName(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
+          new String(dir.read(markerName(files), MAX_BYTES), StandardCharsets.UTF_8)
+              .lines()
+              .toList();
       if (lines.size() != 2) {
         return Optional.empty();
       }

@@ -4,8 +4,8 @@ import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
-import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeyStore;
+import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +34,8 @@ public record AccessKeyService(SelectedCluster cluster) {
     return cluster.change(
         "key.create",
         "keys/" + name,
-        "create access key %s with role %s for %s".formatted(name, JsonRecordMapper.enumName(role), describePrefixes(limits)),
+        "create access key %s with role %s for %s"
+            .formatted(name, JsonRecordMapper.enumName(role), describePrefixes(limits)),
         () -> withKeys("create the key", keys -> keys.create(name, role, limits, validFor)));
   }
 

@@ -2,8 +2,8 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileTotals;
@@ -30,13 +30,17 @@ public record ClusterFileService(SelectedCluster cluster) {
   /// The cluster's health and file totals.
   ///
   /// @param files null if the masters have no quorum
-  public record FileStoreStatus(HealthStatus.State health, String healthReason, @Nullable FileTotals files) {}
+  public record FileStoreStatus(
+      HealthStatus.State health, String healthReason, @Nullable FileTotals files) {}
 
   /// The result of verifying a file.
   ///
   /// @param rewritten the defects that were repaired by rewriting the data
   public record FileVerificationResult(
-      FileVersion file, List<FileDefect> flaws, List<FileDefect> rewritten, List<UnrepairedSegment> unrepaired) {}
+      FileVersion file,
+      List<FileDefect> flaws,
+      List<FileDefect> rewritten,
+      List<UnrepairedSegment> unrepaired) {}
 
   /// A corrupt segment that could not be repaired.
   public record UnrepairedSegment(long segment, String reason) {}
@@ -58,7 +62,8 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the request is invalid
-  public List<FileListRequest.FileListRow> list(FileListRequest listing) throws StorageSystemException, IOException {
+  public List<FileListRequest.FileListRow> list(FileListRequest listing)
+      throws StorageSystemException, IOException {
     return listing.rows(cluster.administration(), cluster.context());
   }
 
@@ -134,7 +139,8 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult restore(String name, boolean recursive) throws StorageSystemException, IOException {
+  public FileChangeResult restore(String name, boolean recursive)
+      throws StorageSystemException, IOException {
     return change(
         "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
   }
@@ -168,7 +174,8 @@ public record ClusterFileService(SelectedCluster cluster) {
           var file = FileNameResolver.file(files, name);
           try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
             var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
-            var repair = files.repair(file, flaws, (done, all) -> bar.report("repairing", done, all));
+            var repair =
+                files.repair(file, flaws, (done, all) -> bar.report("repairing", done, all));
             var unrepaired =
                 repair.failures().entrySet().stream()
                     .map(it -> new UnrepairedSegment(it.getKey(), it.getValue()))
@@ -183,7 +190,8 @@ public record ClusterFileService(SelectedCluster cluster) {
   /// @param mounted receives the normalized prefix
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the mount fails
-  public void mount(Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
+  public void mount(
+      Path directory, String remoteDirectory, boolean readOnly, Consumer<String> mounted)
       throws StorageSystemException, IOException {
     var prefix = FileNameResolver.asDirectory(remoteDirectory);
     withFiles(
@@ -211,9 +219,11 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileChangeResult rule(DirectoryRuleRequest request) throws StorageSystemException, IOException {
+  public FileChangeResult rule(DirectoryRuleRequest request)
+      throws StorageSystemException, IOException {
     var outcome = change("file.rule", request.description(), (changes, _) -> changes.rule(request));
-    if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().erasureCoding() != null) {
+    if (outcome.result() instanceof DirectoryRule rule
+        && rule.redundancy().erasureCoding() != null) {
       cluster
           .administration()
           .shortage(rule.redundancy().erasureCoding())
@@ -255,7 +265,8 @@ public record ClusterFileService(SelectedCluster cluster) {
 
   /// Prepares a change and requests confirmation of any data loss.
   private interface ChangePreparer {
-    FileChangePlanner.ConfirmedFileChange of(FileChangePlanner changes, ProgressMonitor progress) throws IOException;
+    FileChangePlanner.ConfirmedFileChange of(FileChangePlanner changes, ProgressMonitor progress)
+        throws IOException;
   }
 
   private FileChangeResult change(String verb, String action, ChangePreparer preparation)
@@ -270,7 +281,8 @@ public record ClusterFileService(SelectedCluster cluster) {
         });
   }
 
-  private static FileChangeResult apply(String action, FileChangePlanner.ConfirmedFileChange change) throws StorageSystemException {
+  private static FileChangeResult apply(String action, FileChangePlanner.ConfirmedFileChange change)
+      throws StorageSystemException {
     try {
       return change.apply();
     } catch (IOException e) {

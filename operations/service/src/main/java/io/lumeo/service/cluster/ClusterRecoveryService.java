@@ -6,8 +6,8 @@ import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.driver.ExtentView;
 import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.EnvironmentVariables;
@@ -69,7 +69,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// @param discard whether those extents read as zeroes instead of failing
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public SalvageResult salvage(StorageAddress volume, boolean discard) throws StorageSystemException, IOException {
+  public SalvageResult salvage(StorageAddress volume, boolean discard)
+      throws StorageSystemException, IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
@@ -109,7 +110,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
         .context()
         .confirm(
             ("data stored only on %s will be left out, and volumes may silently revert to"
-                + " older data")
+                    + " older data")
                 .formatted(names));
     cluster.change(
         "cluster.restore",
@@ -168,7 +169,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void discardSegments(FileRecovery.Result result) throws StorageSystemException, IOException {
+  public void discardSegments(FileRecovery.Result result)
+      throws StorageSystemException, IOException {
     cluster
         .context()
         .confirm(
@@ -200,7 +202,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Describes the data lost by discarding an item.
   ///
   /// @throws StorageSystemException.NotFound if the report does not list it
-  private static String describeLoss(RestoreReport report, String id) throws StorageSystemException {
+  private static String describeLoss(RestoreReport report, String id)
+      throws StorageSystemException {
     if (report.staleDatanodes().contains(id)) {
       return "all replicas on %s will be deleted, including those newer than the cluster's"
           .formatted(id);
@@ -211,12 +214,16 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     return report.orphans().stream()
         .filter(found -> found.id().equals(id))
         .map(found ->
-            "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), describeOrphan(found)))
+            "%s of %s will be deleted"
+                .formatted(
+                    HumanFormat.approximateBytes(found.mappedBytes()), describeOrphan(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
                 "orphan extent group %s does not exist".formatted(id),
-                RemedyAction.SHOW_RESTORE.of().withInstruction("show the report with '{command}'")));
+                RemedyAction.SHOW_RESTORE
+                    .of()
+                    .withInstruction("show the report with '{command}'")));
   }
 
   /// Describes the origin of orphan extents.

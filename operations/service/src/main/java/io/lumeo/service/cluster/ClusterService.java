@@ -27,7 +27,8 @@ public record ClusterService(SelectedCluster cluster) {
   /// The plan of a rolling upgrade.
   ///
   /// @param commands the restart command for each step
-  public record UpgradePlan(String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
+  public record UpgradePlan(
+      String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
 
   /// Returns the cluster's status.
   ///
@@ -111,7 +112,8 @@ public record ClusterService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public ScrubView scrub(String node, ScrubAction action) throws StorageSystemException, IOException {
+  public ScrubView scrub(String node, ScrubAction action)
+      throws StorageSystemException, IOException {
     return action == ScrubAction.NONE
         ? scrubStatus(node)
         : cluster.change(
@@ -125,7 +127,8 @@ public record ClusterService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
-  public String createJoinToken(PeerIdentity.Role role, Duration validFor) throws StorageSystemException, IOException {
+  public String createJoinToken(PeerIdentity.Role role, Duration validFor)
+      throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
@@ -183,7 +186,8 @@ public record ClusterService(SelectedCluster cluster) {
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public void revoke(PeerIdentity peer) throws StorageSystemException, IOException {
-    var certificate = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
+    var certificate =
+        "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
     cluster.context().confirm(certificate + " will be revoked");
     cluster.change(
         "cluster.revoke",
@@ -207,11 +211,14 @@ public record ClusterService(SelectedCluster cluster) {
         cluster
             .administration()
             .upgrade(
-                new RollingUpgrade.Settings(restart, restart.deadline(), progress, stop::isRequested));
+                new RollingUpgrade.Settings(
+                    restart, restart.deadline(), progress, stop::isRequested));
     var plan = upgrade.plan(all);
     var lines = new ArrayList<String>();
     for (var step : plan) {
-      lines.add("%s # runs %s".formatted(HostCommand.of(restart.argumentsFor(step)), step.currentVersion()));
+      lines.add(
+          "%s # runs %s"
+              .formatted(HostCommand.of(restart.argumentsFor(step)), step.currentVersion()));
     }
     var result = new UpgradePlan(SoftwareVersion.CURRENT.toString(), plan, lines);
     if (!plan.isEmpty() && !cluster.context().dryRun()) {

@@ -5,7 +5,8 @@ import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
 /// A request to change or remove the rule of a directory.
 ///
 /// @param anyPrefix whether `directory` may be any prefix of paths
-public record DirectoryRuleRequest(String directory, boolean anyPrefix, boolean remove, DirectoryRuleUpdate edit) {
+public record DirectoryRuleRequest(
+    String directory, boolean anyPrefix, boolean remove, DirectoryRuleUpdate edit) {
 
   String prefix() {
     return FileNameResolver.path(directory);

@@ -3,10 +3,10 @@ package io.lumeo.service.cluster;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -39,7 +39,8 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
   }
 
   /// @param progress receives the progress of a recursive deletion
-  ConfirmedFileChange delete(String name, boolean now, boolean recursive, ProgressMonitor progress) throws IOException {
+  ConfirmedFileChange delete(String name, boolean now, boolean recursive, ProgressMonitor progress)
+      throws IOException {
     // A script's "$DIR/" expands to this if the variable is unset.
     if (name.equals("/")) {
       throw new ClusterException(
@@ -47,7 +48,8 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
           "the root directory cannot be deleted; specify a subdirectory");
     }
     var scope = now ? Scope.VERSIONS : Scope.CURRENT;
-    var directory = recursive ? FileNameResolver.directory(files, name, scope) : Optional.<String>empty();
+    var directory =
+        recursive ? FileNameResolver.directory(files, name, scope) : Optional.<String>empty();
     if (directory.isPresent()) {
       var changes = new RecursiveFileOperation(files, directory.get(), progress);
       return now ? changes.purge(cluster.context()) : changes.delete(cluster.context());
@@ -69,17 +71,21 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
     if (keep.isZero()) {
       cluster
           .context()
-          .confirm(FileInfoFormatter.of(file) + " will be permanently deleted because its directory has no trash");
+          .confirm(
+              FileInfoFormatter.of(file)
+                  + " will be permanently deleted because its directory has no trash");
     }
     return () -> {
       var _ = files.delete(file.path(), new FilePrecondition.HasEtag(file.etag()));
-      var suffix = keep.isZero() ? " permanently" : "; trash retention: " + FileInfoFormatter.time(keep);
+      var suffix =
+          keep.isZero() ? " permanently" : "; trash retention: " + FileInfoFormatter.time(keep);
       return new FileChangeResult("deleted " + FileInfoFormatter.of(file) + suffix, file);
     };
   }
 
   /// The oldest first, so that none becomes the latest on the way.
-  private ConfirmedFileChange purge(FileVersion named, List<FileVersion> versions) throws IOException {
+  private ConfirmedFileChange purge(FileVersion named, List<FileVersion> versions)
+      throws IOException {
     long count = versions.stream().filter(version -> !version.deleteMarker()).count();
     var description = "%s of %s".formatted(FileInfoFormatter.count(count, "version"), named.path());
     cluster.context().confirm(description + " will be permanently deleted");
@@ -102,7 +108,8 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
   }
 
   /// @param progress receives the progress of a recursive restore
-  ConfirmedFileChange restore(String name, boolean recursive, ProgressMonitor progress) throws IOException {
+  ConfirmedFileChange restore(String name, boolean recursive, ProgressMonitor progress)
+      throws IOException {
     var directory =
         recursive ? FileNameResolver.directory(files, name, Scope.TRASH) : Optional.<String>empty();
     if (directory.isPresent()) {
@@ -147,7 +154,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
           ("a directory must end with a slash; use %s, or add --prefix to match all paths"
-              + " that start with %s")
+                  + " that start with %s")
               .formatted(HumanFormat.shellQuote(prefix + "/"), HumanFormat.shellQuote(prefix)));
     }
     var rule =

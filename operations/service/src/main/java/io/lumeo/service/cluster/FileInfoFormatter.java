@@ -3,8 +3,8 @@ package io.lumeo.service.cluster;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import java.time.Duration;
 
 /// Describes files and rules in confirmations and results.
@@ -12,7 +12,8 @@ public final class FileInfoFormatter {
   private FileInfoFormatter() {}
 
   public static String of(FileVersion file) {
-    return "%s (id %d, %s)".formatted(file.path(), file.id(), HumanFormat.flooredBytes(file.sizeBytes()));
+    return "%s (id %d, %s)"
+        .formatted(file.path(), file.id(), HumanFormat.flooredBytes(file.sizeBytes()));
   }
 
   public static String of(DirectoryRule rule) {
@@ -28,7 +29,9 @@ public final class FileInfoFormatter {
     }
     return "%s, then %d+%d".formatted(text, erasureCoding.data(), erasureCoding.parity())
         + (erasureCoding.after().isZero() ? "" : " after " + time(erasureCoding.after()))
-        + (erasureCoding.minFileBytes() == 0 ? "" : " from " + HumanFormat.flooredBytes(erasureCoding.minFileBytes()));
+        + (erasureCoding.minFileBytes() == 0
+            ? ""
+            : " from " + HumanFormat.flooredBytes(erasureCoding.minFileBytes()));
   }
 
   public static String time(Duration keep) {

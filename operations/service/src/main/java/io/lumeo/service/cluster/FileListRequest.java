@@ -72,7 +72,13 @@ public record FileListRequest(
     static FileListRow of(MultipartUpload upload, List<MultipartUpload.Part> parts) {
       long bytes = parts.stream().mapToLong(MultipartUpload.Part::sizeBytes).sum();
       return new FileListRow(
-          upload.id(), EntryKind.UPLOAD, upload.path(), bytes, upload.begunAt(), "", upload.metadata());
+          upload.id(),
+          EntryKind.UPLOAD,
+          upload.path(),
+          bytes,
+          upload.begunAt(),
+          "",
+          upload.metadata());
     }
 
     static FileListRow ofDirectory(String path) {
@@ -131,13 +137,16 @@ public record FileListRequest(
 
   private List<FileListRow> unfinished(VersionedFileStore files) throws IOException {
     var rows = new ArrayList<FileListRow>();
-    var page = files.uploads(FileNameResolver.path(prefix), FileNameResolver.path(after), Long.MAX_VALUE, 1000);
+    var page =
+        files.uploads(
+            FileNameResolver.path(prefix), FileNameResolver.path(after), Long.MAX_VALUE, 1000);
     while (!page.isEmpty() && !isEnough(rows)) {
       for (var upload : page) {
         rows.add(FileListRow.of(upload, files.parts(upload.id())));
       }
       page =
-          files.uploads(FileNameResolver.path(prefix), page.getLast().path(), page.getLast().id(), 1000);
+          files.uploads(
+              FileNameResolver.path(prefix), page.getLast().path(), page.getLast().id(), 1000);
     }
     return rows;
   }

@@ -35,7 +35,8 @@ final class FileNameResolver {
 
   /// Resolves a name to a directory that contains a file in `scope`. The empty name, which a script
   /// may pass by accident, matches nothing.
-  static Optional<String> directory(VersionedFileStore files, String name, Scope scope) throws IOException {
+  static Optional<String> directory(VersionedFileStore files, String name, Scope scope)
+      throws IOException {
     if (name.isEmpty() || isId(name)) {
       return Optional.empty();
     }
@@ -74,7 +75,8 @@ final class FileNameResolver {
     }
   }
 
-  private static boolean isFile(VersionedFileStore files, String name, Scope scope) throws IOException {
+  private static boolean isFile(VersionedFileStore files, String name, Scope scope)
+      throws IOException {
     return files
         .head(path(name))
         .filter(it -> scope != Scope.CURRENT || !it.deleteMarker())
@@ -127,7 +129,8 @@ final class FileNameResolver {
   static Path local(FileVersion file, Path target) throws StorageException {
     if (Files.isSymbolicLink(target) && Files.isRegularFile(target)) {
       throw new StorageException.InvalidArgument(
-          target + " is a symbolic link and would be replaced; specify the file itself, or -"
+          target
+              + " is a symbolic link and would be replaced; specify the file itself, or -"
               + " for standard output");
     }
     if (!Files.isDirectory(target)) {

@@ -3,8 +3,8 @@ package io.lumeo.service.cluster;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.EtagCalculator;
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.StopSignal;
@@ -53,10 +53,12 @@ final class FileTransfer implements AutoCloseable {
             });
   }
 
-  FileVersion upload(Path source, String path, Map<String, String> metadata, FilePrecondition precondition)
+  FileVersion upload(
+      Path source, String path, Map<String, String> metadata, FilePrecondition precondition)
       throws IOException {
     try (var local = new UploadSource(source)) {
-      return files.put(path, local.next(Long.MAX_VALUE), local.before.size(), metadata, precondition);
+      return files.put(
+          path, local.next(Long.MAX_VALUE), local.before.size(), metadata, precondition);
     }
   }
 
@@ -105,7 +107,8 @@ final class FileTransfer implements AutoCloseable {
             : PosixFilePermissions.fromString("rw-rw-rw-");
     var openOptions = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
-      try (var out = FileChannel.open(partial, openOptions, PosixFilePermissions.asFileAttribute(mode))) {
+      try (var out =
+          FileChannel.open(partial, openOptions, PosixFilePermissions.asFileAttribute(mode))) {
         copy(file, Channels.newOutputStream(out));
         out.force(false);
       }

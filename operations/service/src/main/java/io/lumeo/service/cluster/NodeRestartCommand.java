@@ -27,14 +27,15 @@ public record NodeRestartCommand(List<String> arguments, Duration deadline)
 
   /// The command line for one node.
   ///
-  /// @throws StorageSystemException.Refused if its name or address could be interpreted as an option or a
-  ///     command
+  /// @throws StorageSystemException.Refused if its name or address could be interpreted as an
+  ///   option or a command
   List<String> argumentsFor(RollingUpgrade.UpgradeStep step) throws StorageSystemException {
     var node = requireShellSafe(step.node());
     var address = requireShellSafe(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
     return arguments.stream()
         .map(argument ->
-            argument.replace("{node}", node)
+            argument
+                .replace("{node}", node)
                 .replace("{role}", JsonRecordMapper.enumName(step.role()))
                 .replace("{address}", address))
         .toList();

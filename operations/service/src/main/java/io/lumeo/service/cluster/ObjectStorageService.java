@@ -3,9 +3,9 @@ package io.lumeo.service.cluster;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.s3.BucketManager;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -82,7 +82,8 @@ public record ObjectStorageService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public void download(FileVersion file, OutputStream out) throws StorageSystemException, IOException {
+  public void download(FileVersion file, OutputStream out)
+      throws StorageSystemException, IOException {
     withFiles(files -> {
       try (var content = files.read(file, 0, file.sizeBytes())) {
         return content.transferTo(out);

@@ -2,15 +2,15 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.cluster.FileChangePlanner.ConfirmedFileChange;
 import io.lumeo.service.cluster.ClusterFileService.FileChangeResult;
+import io.lumeo.service.cluster.FileChangePlanner.ConfirmedFileChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,7 +94,8 @@ final class RecursiveFileOperation {
 
   private String describe(DirectoryTotals count, String noun) {
     return "%s in /%s (%s)"
-        .formatted(FileInfoFormatter.count(count.files, noun), directory, HumanFormat.bytes(count.bytes));
+        .formatted(
+            FileInfoFormatter.count(count.files, noun), directory, HumanFormat.bytes(count.bytes));
   }
 
   private String changed(String noun) {
@@ -119,7 +120,8 @@ final class RecursiveFileOperation {
     return count;
   }
 
-  private ConfirmedFileChange change(Scope scope, DirectoryTotals count, Supplier<String> sentence, PathAction step) {
+  private ConfirmedFileChange change(
+      Scope scope, DirectoryTotals count, Supplier<String> sentence, PathAction step) {
     return () -> {
       forEachPath(
           scope,

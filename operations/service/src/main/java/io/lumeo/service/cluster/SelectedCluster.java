@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.ChangeService;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.problem.Remedy;
@@ -10,8 +10,8 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.server.ServerServiceContext;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -44,11 +44,7 @@ public record SelectedCluster(
       throws StorageSystemException, IOException {
     var system = context.open(name).host().system();
     return new SelectedCluster(
-        context,
-        system,
-        ClusterAdmin.of(system),
-        Optional.empty(),
-        context.commandOptions());
+        context, system, ClusterAdmin.of(system), Optional.empty(), context.commandOptions());
   }
 
   /// Selects the cluster of `--credentials`, otherwise the default system if it is a cluster,
@@ -94,15 +90,15 @@ public record SelectedCluster(
   ///
   /// @throws StorageSystemException if no cluster is found or the choice is ambiguous
   /// @throws IOException if the configuration is unreadable or invalid
-  public static SelectedCluster of(LocalServiceContext context, @Nullable Path credentials, StorageAddress address)
+  public static SelectedCluster of(
+      LocalServiceContext context, @Nullable Path credentials, StorageAddress address)
       throws StorageSystemException, IOException {
     if (address.system().isEmpty()) {
       return of(context, credentials);
     }
     if (credentials != null) {
       throw new StorageSystemException.InvalidArgument(
-          "%s and --credentials both specify a cluster; use only one"
-              .formatted(address.quoted()));
+          "%s and --credentials both specify a cluster; use only one".formatted(address.quoted()));
     }
     return located(context, context.locator().locate(address.system()));
   }
@@ -130,7 +126,8 @@ public record SelectedCluster(
   ///
   /// @param object `nodes/datanode-1`, or `cluster`
   /// @param description the text for the audit log
-  <T> T change(String verb, String object, String description, ChangeService.UnplannedChange<T> change)
+  <T> T change(
+      String verb, String object, String description, ChangeService.UnplannedChange<T> change)
       throws StorageSystemException, IOException {
     context.requireNoDryRun(verb);
     if (target.isEmpty()) {

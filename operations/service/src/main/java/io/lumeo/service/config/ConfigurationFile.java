@@ -1,10 +1,10 @@
 package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The main file of a configuration.
 ///
 /// @param isUnwritten whether the file belongs to a pool and does not exist yet; it then reads as
-///     the default that `lumeo up` would write
+///   the default that `lumeo up` would write
 public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// This host's LVM as an item of `hosts:`.
   public static final String LOCAL_ENTRY = "{name: here, kind: lvm}";
@@ -114,9 +114,9 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
             .of()
             .withInstruction(
                 ("specify one with --config ('%s' creates one in the pool directory, such"
-                    + " as lumeo-data/lumeo.yaml), or create one: start with 'hosts: [%s]' and"
-                    + " see lumeo.example.yaml, or import an lvm-autoscaler configuration with"
-                    + " '{command}'")
+                        + " as lumeo-data/lumeo.yaml), or create one: start with 'hosts: [%s]' and"
+                        + " see lumeo.example.yaml, or import an lvm-autoscaler configuration with"
+                        + " '{command}'")
                     .formatted(RemedyAction.SERVE_POOL.of().command(), host)));
   }
 
@@ -156,7 +156,8 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
 
   /// Reads the configuration; empty if it is invalid.
   Optional<Configuration> readIfValid() throws IOException {
-    return new ConfigurationReader().read(sources()) instanceof ConfigParseResult.Valid(var configuration)
+    return new ConfigurationReader().read(sources())
+            instanceof ConfigParseResult.Valid(var configuration)
         ? Optional.of(configuration)
         : Optional.empty();
   }

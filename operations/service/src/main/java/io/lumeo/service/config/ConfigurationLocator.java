@@ -49,7 +49,8 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     var configuration = file.read();
     var host = hostOf(system, configuration);
     var setup = new HostResolver(environment).setup(host, configuration.state(), false);
-    var name = system.isEmpty() ? pool(system).map(StorageAddress::systemOf).orElse(host.name()) : system;
+    var name =
+        system.isEmpty() ? pool(system).map(StorageAddress::systemOf).orElse(host.name()) : system;
     return new VolumeNameResolver(setup.system().basicInventory(), system, name);
   }
 
@@ -96,8 +97,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     var candidates = HostResolver.selectByName(name, configuration.hosts());
     if (candidates.size() != 1) {
       throw new StorageException.InvalidArgument(
-          "the configuration has %d hosts; specify one as HOST:NAME"
-              .formatted(candidates.size()));
+          "the configuration has %d hosts; specify one as HOST:NAME".formatted(candidates.size()));
     }
     return candidates.getFirst();
   }

@@ -1,11 +1,11 @@
 package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationDiff;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
@@ -108,8 +108,9 @@ public record ConfigurationService(ServiceContext context) {
   /// @return the active version; empty if a dry run would change it
   /// @throws StorageSystemException if the state query fails
   /// @throws IOException if the version does not exist or cannot be activated, or the caller
-  ///     declines
-  public Optional<Version> rollBack(int number, String reason) throws StorageSystemException, IOException {
+  ///   declines
+  public Optional<Version> rollBack(int number, String reason)
+      throws StorageSystemException, IOException {
     var store = store();
     return withHistory(history -> {
       var sources = sources(history, number);
@@ -172,7 +173,9 @@ public record ConfigurationService(ServiceContext context) {
   static StorageException noVersion() {
     return new StorageException.NotFound(
         "the configuration history is empty",
-        RemedyAction.APPLY_CONFIG.of().withInstruction("create the first version with '{command}'"));
+        RemedyAction.APPLY_CONFIG
+            .of()
+            .withInstruction("create the first version with '{command}'"));
   }
 
   static List<ConfigFileText> sources(ConfigurationHistory history, int number)

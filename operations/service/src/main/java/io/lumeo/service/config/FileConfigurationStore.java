@@ -7,8 +7,8 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationLoader;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
@@ -58,7 +58,8 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigFileText> sources)
+      throws StorageSystemException, IOException {
     if (!current().isUnwritten()) {
       current().directory().checkReplaceable(sources);
     }
@@ -78,7 +79,8 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
         .flatMap(version -> version);
   }
 
-  private static Optional<Version> latestIfSame(StateDatabase database, List<ConfigFileText> sources) {
+  private static Optional<Version> latestIfSame(
+      StateDatabase database, List<ConfigFileText> sources) {
     var history = ConfigurationHistory.view(database);
     return history.versions().stream()
         .findFirst()
@@ -141,13 +143,15 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   private Version withoutAgent(
-      Configuration configuration, Function<ConfigurationLoader, ConfigurationLoader.ReloadResult> change)
+      Configuration configuration,
+      Function<ConfigurationLoader, ConfigurationLoader.ReloadResult> change)
       throws IOException {
     Files.createDirectories(configuration.state());
     try (var database = StateDatabase.open(environment.stateLocation(configuration))) {
       var history = ConfigurationHistory.open(database, environment.time());
       var source =
-          new ConfigurationLoader(file.ensureWritten().directory(), new ConfigurationReader(), history);
+          new ConfigurationLoader(
+              file.ensureWritten().directory(), new ConfigurationReader(), history);
       return switch (change.apply(source)) {
         case ConfigurationLoader.ReloadResult.Applied(var version, _) -> version;
         case ConfigurationLoader.ReloadResult.Refused(var errors) -> throw file.invalid(errors);
@@ -176,13 +180,13 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       throw new InterruptedIOException("interrupted");
     }
     throw new StorageException.Failed(
-        "the agent (process %d) did not activate the configuration; check its log"
-            .formatted(pid));
+        "the agent (process %d) did not activate the configuration; check its log".formatted(pid));
   }
 
   private void requestReload(long pid) throws IOException, InterruptedException {
     var kill =
-        HostCommand.of("kill", "-" + SignalHandlers.RELOAD, Long.toString(pid)).withTimeout(Duration.ofSeconds(10));
+        HostCommand.of("kill", "-" + SignalHandlers.RELOAD, Long.toString(pid))
+            .withTimeout(Duration.ofSeconds(10));
     try {
       var result = environment.connections().local(false).run(kill);
       if (!result.succeeded()) {

@@ -46,8 +46,8 @@ public final class PoolConfiguration {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
-  /// The configuration in [a cluster's directory][PoolDirectories#containsCluster], whose first host
-  /// is the cluster.
+  /// The configuration in [a cluster's directory][PoolDirectories#containsCluster], whose first
+  /// host is the cluster.
   ///
   /// @throws StorageException.Denied if another user could have written it
   public static Configuration readOfCluster(Path directory) throws IOException {
@@ -95,7 +95,9 @@ public final class PoolConfiguration {
     }
     var own = ownFile(pool);
     var others =
-        own.isEmpty() || isWrittenFor(pool) ? Optional.<Configuration>empty() : own.get().readIfValid();
+        own.isEmpty() || isWrittenFor(pool)
+            ? Optional.<Configuration>empty()
+            : own.get().readIfValid();
     if (own.isPresent() && (others.isEmpty() || hostOf(others.get(), pool).isPresent())) {
       return own;
     }
@@ -237,7 +239,7 @@ public final class PoolConfiguration {
         .orElseThrow(() ->
             new StorageException.NotFound(
                 ("the configuration has no host with directory %s; omit --config to use the"
-                    + " pool's own configuration")
+                        + " pool's own configuration")
                     .formatted(pool)));
   }
 
@@ -284,7 +286,7 @@ public final class PoolConfiguration {
   /// @param configuration as read from there
   /// @return whether the file was rewritten
   /// @throws StorageException.InvalidArgument if a copy would share its state, audit log or anchor
-  ///     with the original, which would break both audit logs
+  ///   with the original, which would break both audit logs
   public static boolean relocate(TrustedDirectory directory, Path path, Configuration configuration)
       throws IOException {
     var pools = pools(configuration);
@@ -296,7 +298,7 @@ public final class PoolConfiguration {
     if (isCopy && recordsOutside(before, configuration)) {
       throw new StorageException.InvalidArgument(
           ("%s is a copy of %s and would share its state, audit log or audit anchor; update"
-              + " the paths in %s")
+                  + " the paths in %s")
               .formatted(path, before, path.resolve(FILE)));
     }
     // Do not match paths that merely start or end with the old one.

@@ -2,10 +2,10 @@ package io.lumeo.service.config;
 
 import io.lumeo.agent.StateArchive;
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
@@ -54,7 +54,8 @@ public record StateService(LocalServiceContext context) {
   public ConfigurationSummary check(Consumer<List<ConfigError>> errors) throws IOException {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
-      case ConfigParseResult.Valid(var configuration) -> ConfigurationSummary.of(file.path(), configuration);
+      case ConfigParseResult.Valid(var configuration) ->
+          ConfigurationSummary.of(file.path(), configuration);
       case ConfigParseResult.Invalid(var found) -> {
         errors.accept(found);
         throw file.invalid(found);
@@ -98,7 +99,7 @@ public record StateService(LocalServiceContext context) {
   ///
   /// @param keep whether to keep the current configuration
   /// @throws IOException if the archive is missing or damaged, the state is in use, or the caller
-  ///     declines
+  ///   declines
   public StateRestoreResult restore(Path file, boolean keep) throws IOException {
     context.requireNoDryRun("restoring the state");
     if (Files.notExists(file)) {

@@ -38,7 +38,8 @@ public record InventoryService(LocalServiceContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public InventoryListing<PoolRow> pools(@Nullable StorageAddress address) throws StorageSystemException, IOException {
+  public InventoryListing<PoolRow> pools(@Nullable StorageAddress address)
+      throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();
     return list(
         address,
@@ -54,7 +55,8 @@ public record InventoryService(LocalServiceContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public Map<String, @Nullable Object> pool(StorageAddress address) throws StorageSystemException, IOException {
+  public Map<String, @Nullable Object> pool(StorageAddress address)
+      throws StorageSystemException, IOException {
     return read(
         address,
         (target, names) -> {
@@ -104,8 +106,7 @@ public record InventoryService(LocalServiceContext context) {
     }
     if (name != null && lines.isEmpty()) {
       throw new StorageSystemException.NotFound(
-          "no usage data for %s on %s"
-              .formatted(HumanFormat.sanitize(name), system.name()));
+          "no usage data for %s on %s".formatted(HumanFormat.sanitize(name), system.name()));
     }
     return lines;
   }
@@ -140,11 +141,13 @@ public record InventoryService(LocalServiceContext context) {
     T of(LocatedSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
-  <T> T read(StorageAddress address, InventoryQuery<T> query) throws StorageSystemException, IOException {
+  <T> T read(StorageAddress address, InventoryQuery<T> query)
+      throws StorageSystemException, IOException {
     return read(context.locator().locate(address.system()), query);
   }
 
-  private <T> T read(LocatedSystem target, InventoryQuery<T> query) throws StorageSystemException, IOException {
+  private <T> T read(LocatedSystem target, InventoryQuery<T> query)
+      throws StorageSystemException, IOException {
     return context.read(target, (_, names) -> query.of(target, names));
   }
 
@@ -172,8 +175,8 @@ public record InventoryService(LocalServiceContext context) {
       }
     }
     var first = rows.isEmpty() ? skipped.pollFirstEntry() : null;
-    skipped.forEach((name, failure) ->
-        context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
+    skipped.forEach(
+        (name, failure) -> context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
     if (first != null) {
       if (first.getValue() instanceof StorageSystemException failure) {
         throw failure;

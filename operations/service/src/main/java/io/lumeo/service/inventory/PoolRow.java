@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param state the health reported by the system
 /// @param status the health, or `warning` or `critical` if usage is worse
 /// @param usableSizeBytes in bytes of client data, like `usableFreeBytes`; null unless the other
-///     sizes are raw
+///   sizes are raw
 /// @param volumeCount excludes the trash, like `snapshotCount`
 /// @param overProvisioning the total size of its volumes divided by its own size
 

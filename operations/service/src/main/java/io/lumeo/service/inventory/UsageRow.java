@@ -8,11 +8,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The usage of one pool or volume.
 public record UsageRow(
-    String name, String uuid, @Nullable SpaceUsage data, @Nullable SpaceUsage metadata, HealthStatus health) {
+    String name,
+    String uuid,
+    @Nullable SpaceUsage data,
+    @Nullable SpaceUsage metadata,
+    HealthStatus health) {
 
   static UsageRow of(Inventory inventory, UsageSample sample) {
     var name =
-        inventory.pool(sample.uuid())
+        inventory
+            .pool(sample.uuid())
             .map(inventory::nameOf)
             .or(() -> inventory.volume(sample.uuid()).map(inventory::nameOf))
             .orElse(sample.uuid());

@@ -6,8 +6,8 @@ import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.RbdAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
@@ -29,7 +29,8 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
 
   /// @param location the system's directory, or the options that select it, quoted for a shell
   /// @throws StorageSystemException.Unreachable if no client can reach the volume now
-  static VolumeExport of(LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
+  static VolumeExport of(
+      LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
       throws StorageSystemException, IOException {
     var address = volume.attributes().address();
     if (address == null) {
@@ -60,7 +61,8 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
   }
 
   public List<String> lines() {
-    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + HumanFormat.shellQuote(qemu)));
+    var lines =
+        new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + HumanFormat.shellQuote(qemu)));
     lines.addAll(List.of("", "libvirt:"));
     libvirt.lines().forEach(line -> lines.add("  " + line));
     return lines;
@@ -72,7 +74,8 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
     var name = names.address(volume).quoted();
     var reason = target.missingAddressReason();
     if (reason.isPresent()) {
-      return new StorageSystemException.Unreachable("%s has no address: %s".formatted(name, reason.get()));
+      return new StorageSystemException.Unreachable(
+          "%s has no address: %s".formatted(name, reason.get()));
     }
     var remedy =
         names
@@ -84,7 +87,8 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
                     .formatted(
                         action.of().command(), action == RemedyAction.SERVE_POOL ? location : name))
             .orElse("");
-    return new StorageSystemException.Unreachable("%s is not currently exported%s".formatted(name, remedy));
+    return new StorageSystemException.Unreachable(
+        "%s is not currently exported%s".formatted(name, remedy));
   }
 
   private static String disk(String address, boolean readOnly, boolean failsOver) {

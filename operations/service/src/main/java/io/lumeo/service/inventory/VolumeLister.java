@@ -45,7 +45,8 @@ public final class VolumeLister {
   ///
   /// @param snapshotCount of the addressed objects, whether listed or not, outside the trash
   /// @param takenAt when the first system was read
-  public record VolumeListResult(InventoryListing<VolumeListRow> volumes, long snapshotCount, Instant takenAt) {}
+  public record VolumeListResult(
+      InventoryListing<VolumeListRow> volumes, long snapshotCount, Instant takenAt) {}
 
   /// Lists the volumes that `filter` accepts.
   ///
@@ -53,7 +54,8 @@ public final class VolumeLister {
   /// @param exact whether to count exclusive space now, which can take minutes
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public VolumeListResult list(@Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
+  public VolumeListResult list(
+      @Nullable StorageAddress address, boolean exact, Predicate<Volume> filter)
       throws StorageSystemException, IOException {
     var volumes = rows(address, exact, filter);
     return new VolumeListResult(volumes, snapshotCount, now);
@@ -89,7 +91,8 @@ public final class VolumeLister {
               var volumes = new ArrayList<Volume>();
               for (var volume : names.inventory().volumes()) {
                 if (scope.test(volume)) {
-                  snapshotCount += volume.isSnapshot() && !VolumeNameResolver.isTrashed(volume) ? 1 : 0;
+                  snapshotCount +=
+                      volume.isSnapshot() && !VolumeNameResolver.isTrashed(volume) ? 1 : 0;
                   if (filter.test(volume)) {
                     volumes.add(volume);
                   }
@@ -166,7 +169,8 @@ public final class VolumeLister {
 
   /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
   private static VolumeNameResolver withUsage(
-      LocatedSystem target, VolumeNameResolver outline, Predicate<Volume> wanted) throws StorageSystemException {
+      LocatedSystem target, VolumeNameResolver outline, Predicate<Volume> wanted)
+      throws StorageSystemException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
             .filter(
@@ -177,7 +181,10 @@ public final class VolumeLister {
   }
 
   private Map<String, @Nullable Object> fields(
-      LocatedSystem target, VolumeNameResolver names, Volume volume, UnaryOperator<List<String>> tags)
+      LocatedSystem target,
+      VolumeNameResolver names,
+      Volume volume,
+      UnaryOperator<List<String>> tags)
       throws StorageSystemException, IOException {
     var one = List.of(volume);
     var counts = counts(target, names.inventory(), one, false);
@@ -199,7 +206,8 @@ public final class VolumeLister {
     return fields;
   }
 
-  private static Predicate<Volume> within(VolumeNameResolver names, String path) throws StorageSystemException {
+  private static Predicate<Volume> within(VolumeNameResolver names, String path)
+      throws StorageSystemException {
     if (path.isEmpty()) {
       return _ -> true;
     }
@@ -230,7 +238,8 @@ public final class VolumeLister {
     for (var pool : inventory.pools()) {
       var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (sharesNothing(pool, all)) {
-        all.forEach(one -> counts.put(one.uuid(), new Count(allocatedBytes(one), inventory.takenAt())));
+        all.forEach(
+            one -> counts.put(one.uuid(), new Count(allocatedBytes(one), inventory.takenAt())));
         continue;
       }
       var known = target.counts(pool.uuid());
@@ -275,7 +284,8 @@ public final class VolumeLister {
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressKind.STEPS)) {
-      return ExclusiveSizeCache.at(target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+      return ExclusiveSizeCache.at(
+          target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
     }
   }
 

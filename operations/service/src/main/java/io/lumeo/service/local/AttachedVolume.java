@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LoopDevices;
 import io.lumeo.storage.StorageSystemException;
@@ -135,9 +135,11 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
   /// `nbdfuse` has exited.
-  private static List<String> devicesOf(HostCommandRunner host, Path directory) throws StorageSystemException {
+  private static List<String> devicesOf(HostCommandRunner host, Path directory)
+      throws StorageSystemException {
     var end = "/" + directory.getFileName();
-    return host.run(HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
+    return host.run(
+            HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()
         .lines()
         .map(String::strip)

@@ -48,8 +48,8 @@ public record HostPoll(PollResult result, @Nullable StorageSystemException failu
   /// Returns the result, or warns if the poll failed.
   ///
   /// @throws StorageSystemException instead of the warning if this is the only host
-  public Optional<PollResult.Success> resultOrWarn(String name, boolean isOnly, UserInteraction requester)
-      throws StorageSystemException {
+  public Optional<PollResult.Success> resultOrWarn(
+      String name, boolean isOnly, UserInteraction requester) throws StorageSystemException {
     if (failure == null) {
       return Optional.of((PollResult.Success) result);
     }

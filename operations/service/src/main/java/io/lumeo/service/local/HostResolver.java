@@ -2,13 +2,13 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.BlockDeviceMapping;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.helper.RootHelperClient;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
@@ -23,8 +23,8 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.client.NbdOverlayInspector;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ public final class HostResolver {
   /// Creates a resolver for a process that may have a pool open.
   ///
   /// @param pools returns in-process access to a directory's pool; empty to look for its server
-  ///     first
+  ///   first
   public HostResolver(
       ProcessEnvironment environment, Function<Path, Optional<PoolConnector>> pools) {
     this.environment = environment;
@@ -142,7 +142,9 @@ public final class HostResolver {
   /// Like [#settings], but prefers a system discovered on this host to an unknown SSH destination.
   public HostSettings resolve(String wanted, List<HostSettings> hosts) {
     var settings = settings(wanted, hosts);
-    return settings.name().equals(systemName(wanted)) ? discovered(wanted).orElse(settings) : settings;
+    return settings.name().equals(systemName(wanted))
+        ? discovered(wanted).orElse(settings)
+        : settings;
   }
 
   private Optional<HostSettings> discovered(String name) {
@@ -190,7 +192,7 @@ public final class HostResolver {
             ? "%s is named '%2$s' in %3$s; use %2$s: instead of %1$s:"
                 .formatted(name, same.get().name(), file)
             : ("%s was detected on this host, but policies apply only to configured"
-                + " systems; add '%s' to 'hosts' in %s")
+                    + " systems; add '%s' to 'hosts' in %s")
                 .formatted(name, suggestedEntry(name), file));
   }
 
@@ -229,7 +231,8 @@ public final class HostResolver {
   /// @param state the directory for plans and locks
   /// @param sudo whether to use `sudo` regardless of the settings
   /// @throws StorageSystemException if the SSH destination or the driver options are invalid
-  public ManagedHost setup(HostSettings settings, Path state, boolean sudo) throws StorageSystemException {
+  public ManagedHost setup(HostSettings settings, Path state, boolean sudo)
+      throws StorageSystemException {
     var directory = state.toAbsolutePath();
     return switch (settings.location()) {
       case LocalLvm(var deadline, var always) ->
@@ -254,7 +257,10 @@ public final class HostResolver {
   }
 
   private ManagedHost provided(
-      HostSettings settings, HostSettings.DriverLocation provided, CommandRunner commands, Path state)
+      HostSettings settings,
+      HostSettings.DriverLocation provided,
+      CommandRunner commands,
+      Path state)
       throws StorageSystemException {
     var instrumented = new InstrumentedCommands(commands, environment.time());
     var inspector =
@@ -271,7 +277,8 @@ public final class HostResolver {
   private ManagedHost pool(HostSettings settings, Path pool, CommandRunner commands, Path state) {
     var instrumented = new InstrumentedCommands(commands, environment.time());
     var inspector =
-        new OwnerWarningInspector(pool, NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient));
+        new OwnerWarningInspector(
+            pool, NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient));
     var name = settings.name();
     var time = environment.time();
     var random = environment.random();
@@ -279,7 +286,8 @@ public final class HostResolver {
         pools
             .apply(pool)
             .<StorageSystem>map(access ->
-                new PoolStorageSystem(name, access, new NbdOverlayInspector(inspector), state, time, random))
+                new PoolStorageSystem(
+                    name, access, new NbdOverlayInspector(inspector), state, time, random))
             .orElseGet(() -> new DirectoryPoolSystem(name, pool, inspector, state, time, random));
     return new ManagedHost(settings, system, instrumented);
   }
@@ -287,7 +295,11 @@ public final class HostResolver {
   /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one
   /// and others.
   private ManagedHost lvm(
-      HostSettings settings, CommandRunner commands, Duration deadline, Path state, LvmDriverConfig rules) {
+      HostSettings settings,
+      CommandRunner commands,
+      Duration deadline,
+      Path state,
+      LvmDriverConfig rules) {
     boolean throughHelper = commands instanceof RootHelperClient;
     var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
     var system =

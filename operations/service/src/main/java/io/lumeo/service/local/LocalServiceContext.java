@@ -11,9 +11,9 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SystemHandle;
 import io.lumeo.service.UserInteraction;
-import io.lumeo.service.ServiceContext;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.ConfigurationLocator;
 import io.lumeo.service.config.FileConfigurationStore;
@@ -111,7 +111,8 @@ public record LocalServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
+  public <T> T read(String system, SystemQuery<T> query)
+      throws StorageSystemException, IOException {
     return read(locator().locate(system), query);
   }
 
@@ -119,7 +120,8 @@ public record LocalServiceContext(
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageSystemException, IOException {
+  public <T> T read(LocatedSystem system, SystemQuery<T> query)
+      throws StorageSystemException, IOException {
     try (var _ = system.reader().keepOpen()) {
       var names = system.names(system.reader().basicInventory());
       if (names.inventory().isStale()) {
@@ -130,7 +132,8 @@ public record LocalServiceContext(
   }
 
   @Override
-  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
+  public VolumeNameResolver readConfigured(String system)
+      throws StorageSystemException, IOException {
     return configurations().names(system);
   }
 
@@ -220,12 +223,14 @@ public record LocalServiceContext(
   ///
   /// @param typed [StorageAddress#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
-  public HostInConfiguration findConfiguredHost(String typed) throws StorageSystemException, IOException {
+  public HostInConfiguration findConfiguredHost(String typed)
+      throws StorageSystemException, IOException {
     var system = typed.replaceFirst("(?<=.):$", "");
     var directory = StorageAddress.directoryOf(system);
     if (directory.isPresent()) {
       var read = ConfigurationFile.select(selector.configuration(), directory, environment).read();
-      return new HostInConfiguration(read, PoolConfiguration.requireHost(read, directory.get()).name());
+      return new HostInConfiguration(
+          read, PoolConfiguration.requireHost(read, directory.get()).name());
     }
     var found = locator().locate(system).configured();
     if (!found.isListed()) {

@@ -3,13 +3,13 @@ package io.lumeo.service.local;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.InstallationId;
-import io.lumeo.agent.SecretRegistry;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.SecretRegistry;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.PendingChange;
@@ -148,7 +148,8 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   }
 
   /// The context of a run that reports no problems.
-  public RunContext runContext(ManagedHost host, ForecastSource forecasts, BooleanSupplier stopping) {
+  public RunContext runContext(
+      ManagedHost host, ForecastSource forecasts, BooleanSupplier stopping) {
     return new RunContext(host, state(ProblemStore.view(database)), forecasts, stopping);
   }
 

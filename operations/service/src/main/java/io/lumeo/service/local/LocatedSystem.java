@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayStatus;
@@ -14,10 +14,10 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.health.RemedyTarget;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -81,7 +81,8 @@ public record LocatedSystem(
   /// @param given the options that it was located with
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<String> commandOptions(SystemSelector given) throws StorageSystemException, IOException {
+  public List<String> commandOptions(SystemSelector given)
+      throws StorageSystemException, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
         loadedConfiguration
@@ -120,8 +121,10 @@ public record LocatedSystem(
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public RemedyTarget commandTarget(SystemSelector given) throws StorageSystemException, IOException {
-    var directory = loadedConfiguration.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
+  public RemedyTarget commandTarget(SystemSelector given)
+      throws StorageSystemException, IOException {
+    var directory =
+        loadedConfiguration.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
     if (directory.isPresent()) {
       var absolute = directory.get().toAbsolutePath().normalize();
       return new RemedyTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
@@ -159,9 +162,12 @@ public record LocatedSystem(
     if (!pool.isThin()) {
       return null;
     }
-    var rules = loadedConfiguration.map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
+    var rules =
+        loadedConfiguration.map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
     var level = new HealthOverview(rules, List.of()).usage(pool);
-    return level.compareTo(DisplayStatus.of(pool.health())) > 0 ? JsonRecordMapper.enumName(level) : null;
+    return level.compareTo(DisplayStatus.of(pool.health())) > 0
+        ? JsonRecordMapper.enumName(level)
+        : null;
   }
 
   public ExclusiveSizeCache counts(String pool) {
@@ -176,7 +182,8 @@ public record LocatedSystem(
     if (directory != null
         && PoolDirectories.containsPool(directory)
         && PoolConfiguration.ownState(directory).isEmpty()) {
-      throw new StorageException.Denied("%s is read-only or belongs to another user".formatted(directory));
+      throw new StorageException.Denied(
+          "%s is read-only or belongs to another user".formatted(directory));
     }
     counts.write(state.toAbsolutePath(), pool);
   }

@@ -8,7 +8,8 @@ import io.lumeo.storage.content.VolumeInspector;
 import org.jspecify.annotations.Nullable;
 
 /// Inspects volumes on this host or on a host that a driver specifies.
-record MultiHostVolumeInspector(VolumeInspector local, HostConnector connections) implements VolumeInspector {
+record MultiHostVolumeInspector(VolumeInspector local, HostConnector connections)
+    implements VolumeInspector {
   @Override
   public InspectionReport inspect(
       String inspection, String address, InspectionRequest request, ProgressMonitor progress)
@@ -17,7 +18,8 @@ record MultiHostVolumeInspector(VolumeInspector local, HostConnector connections
   }
 
   @Override
-  public VolumeInspector forHost(@Nullable String destination, boolean sudo) throws StorageSystemException {
+  public VolumeInspector forHost(@Nullable String destination, boolean sudo)
+      throws StorageSystemException {
     return NbdVolumeInspector.create(
         destination == null ? connections.local(sudo) : connections.ssh(destination, sudo), false);
   }

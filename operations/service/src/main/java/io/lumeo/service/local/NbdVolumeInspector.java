@@ -3,8 +3,8 @@ package io.lumeo.service.local;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspector;
-import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.HostCommandRunner;
+import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionRequest;
@@ -15,7 +15,8 @@ import java.nio.file.Path;
 ///
 /// @param directory of inspections: each has a directory for its mounts there, and one for its
 ///   device
-public record NbdVolumeInspector(HostCommandRunner host, Path directory) implements VolumeInspector {
+public record NbdVolumeInspector(HostCommandRunner host, Path directory)
+    implements VolumeInspector {
 
   /// Creates an inspector that runs these commands.
   ///

@@ -22,7 +22,8 @@ record OwnerWarningInspector(Path pool, VolumeInspector inspector, Consumer<Stri
         pool,
         inspector,
         text ->
-            System.getLogger(OwnerWarningInspector.class.getName()).log(System.Logger.Level.WARNING, text));
+            System.getLogger(OwnerWarningInspector.class.getName())
+                .log(System.Logger.Level.WARNING, text));
   }
 
   @Override

@@ -19,7 +19,7 @@ public final class PoolDirectories {
   /// The default pool directory, which need not contain a pool.
   ///
   /// @throws StorageException.Denied if the working directory has an [untrusted][#untrustedReason]
-  ///     pool
+  ///   pool
   public static Path defaultDirectory(EnvironmentVariables variables) throws IOException {
     var named = variables.get("LUMEO_DIR");
     if (named.isPresent()) {
@@ -49,7 +49,7 @@ public final class PoolDirectories {
         ? Optional.empty()
         : Optional.of(
             ("the pool in %s belongs to user %s and must be selected explicitly; use --dir"
-                + " for that pool, or --host local for this host")
+                    + " for that pool, or --host local for this host")
                 .formatted(dir, Files.getOwner(dir).getName()));
   }
 

@@ -19,8 +19,7 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
   /// @throws StorageException.InvalidArgument if one is missing
   public PoolFiles files() throws StorageException {
     if (metadata == null || data == null) {
-      throw new StorageException.InvalidArgument(
-          "--meta and --data must be specified together");
+      throw new StorageException.InvalidArgument("--meta and --data must be specified together");
     }
     var files = PoolFiles.of(metadata, data);
     if (catalog != null) {
@@ -29,7 +28,7 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
     if (files.isCatalogVolatile()) {
       throw new StorageException.InvalidArgument(
           ("cannot store the catalog next to %s because it would be lost on reboot; specify"
-              + " --catalog FILE")
+                  + " --catalog FILE")
               .formatted(metadata));
     }
     return files;

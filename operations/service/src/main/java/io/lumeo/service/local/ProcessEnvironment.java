@@ -102,8 +102,8 @@ public record ProcessEnvironment(
   /// The result of a query; empty if [the component has no state][#openState].
   ///
   /// @throws IOException if the state database cannot be read
-  public <T> Optional<T> query(Configuration configuration, String component, DatabaseQuery<T> query)
-      throws IOException {
+  public <T> Optional<T> query(
+      Configuration configuration, String component, DatabaseQuery<T> query) throws IOException {
     try (var database = openState(configuration, component).orElse(null)) {
       return database == null ? Optional.empty() : Optional.of(query.run(database));
     }

@@ -2,10 +2,10 @@ package io.lumeo.service.local;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 
@@ -25,12 +25,14 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
   }
 
   @Override
-  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return served().resume(unfinished, progress);
   }
 
   @Override
-  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageSystemException {
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
     return served().undo(unfinished, progress);
   }
 
@@ -38,7 +40,7 @@ public final class ServerRequiredSystem extends ForwardingStorageSystem {
     if (!system.recordsChanges()) {
       throw new StorageSystemException.Denied(
           ("cannot audit the change: %s belongs to another user and its server has stopped;"
-              + " run the command as that user")
+                  + " run the command as that user")
               .formatted(directory));
     }
     return system;

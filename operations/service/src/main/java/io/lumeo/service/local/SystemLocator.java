@@ -62,7 +62,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   /// @param warnings receives one line per skipped configuration or system
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<LocatedSystem> all(Consumer<String> warnings) throws StorageSystemException, IOException {
+  public List<LocatedSystem> all(Consumer<String> warnings)
+      throws StorageSystemException, IOException {
     if (options.selectsSystem()) {
       return List.of(defaultSystem());
     }
@@ -115,7 +116,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<LocatedSystem> localSystems(List<LocatedSystem> all) throws StorageSystemException, IOException {
+  public List<LocatedSystem> localSystems(List<LocatedSystem> all)
+      throws StorageSystemException, IOException {
     var defaults = defaultSystem();
     if (options.selectsSystem() || defaultDirectory().isPresent()) {
       return List.of(defaults);
@@ -153,8 +155,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     var catalog = options.catalog();
     if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
-      throw new StorageException.InvalidArgument(
-          "--dir, --host and --meta are mutually exclusive");
+      throw new StorageException.InvalidArgument("--dir, --host and --meta are mutually exclusive");
     }
     if (options.host().isPresent()) {
       return host("", options.host().get());
@@ -180,7 +181,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
           "no pool found in this directory, and LVM is not installed",
           RemedyAction.SERVE_POOL
               .of()
-              .withInstruction("create a pool with '{command}', or specify its directory with --dir"));
+              .withInstruction(
+                  "create a pool with '{command}', or specify its directory with --dir"));
     }
     return host("", LOCAL);
   }
@@ -195,7 +197,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
 
   private record HostEntry(HostSettings settings, Optional<Configuration> configuration) {}
 
-  private LocatedSystem host(String prefix, String name) throws StorageSystemException, IOException {
+  private LocatedSystem host(String prefix, String name)
+      throws StorageSystemException, IOException {
     var defaults = defaultConfiguration();
     if (name.equals(LOCAL)) {
       return located(prefix, local(defaults));
@@ -206,15 +209,16 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     }
     return located(
         prefix,
-        host.orElseGet(
-            () -> new HostEntry(new HostResolver(environment).resolve(name, hosts(defaults)), defaults)));
+        host.orElseGet(() ->
+            new HostEntry(new HostResolver(environment).resolve(name, hosts(defaults)), defaults)));
   }
 
   private static HostEntry local(Optional<Configuration> defaults) {
     return new HostEntry(HostResolver.settings(LOCAL, hosts(defaults)), defaults);
   }
 
-  private static Optional<HostEntry> findByName(String name, Optional<Configuration> configuration) {
+  private static Optional<HostEntry> findByName(
+      String name, Optional<Configuration> configuration) {
     return configuration.stream()
         .flatMap(SystemLocator::hostsOf)
         .filter(host -> host.settings().name().equals(name))
@@ -222,7 +226,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   private static Stream<HostEntry> hostsOf(Configuration configuration) {
-    return configuration.hosts().stream().map(host -> new HostEntry(host, Optional.of(configuration)));
+    return configuration.hosts().stream()
+        .map(host -> new HostEntry(host, Optional.of(configuration)));
   }
 
   private static List<HostSettings> hosts(Optional<Configuration> configuration) {
@@ -277,8 +282,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   private LocatedSystem inDirectory(String prefix, Path directory, HostResolver systems)
       throws StorageSystemException {
     var state = directory.resolve(PoolConfiguration.STATE);
-    var reader =
-        systems.setup(HostResolver.inDirectory(LOCAL, directory), state, false).system();
+    var reader = systems.setup(HostResolver.inDirectory(LOCAL, directory), state, false).system();
     var name = prefix.isEmpty() ? StorageAddress.systemOf(directory) : prefix;
     return new LocatedSystem(
         environment,
@@ -296,7 +300,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     boolean isForeign = isServedByAnotherUser(directory);
     var configuration =
         isForeign
-            ? PoolConfiguration.readCallerConfiguration(directory, options.configuration(), environment)
+            ? PoolConfiguration.readCallerConfiguration(
+                directory, options.configuration(), environment)
             : PoolConfiguration.read(directory, options.configuration(), environment);
     if (configuration.isPresent()) {
       var settings = PoolConfiguration.hostOf(configuration.get(), directory).orElseThrow();
@@ -310,7 +315,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     var state = own.orElseGet(() -> systems.state(options.state(), configuration));
     var setup = systems.setup(HostResolver.inDirectory(name, directory), state, options.sudo());
     return new ConfiguredSystem(
-        isForeign ? setup.with(new ServerRequiredSystem(setup.system(), directory)) : setup, configuration);
+        isForeign ? setup.with(new ServerRequiredSystem(setup.system(), directory)) : setup,
+        configuration);
   }
 
   /// Such a pool is changed without its owner's configuration, since its server writes the audit
@@ -363,7 +369,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     Optional<Configuration> read() throws IOException;
   }
 
-  private static Optional<Configuration> orWarn(ConfigurationSupplier supplier, Consumer<String> warnings) {
+  private static Optional<Configuration> orWarn(
+      ConfigurationSupplier supplier, Consumer<String> warnings) {
     try {
       return supplier.read();
     } catch (IOException e) {

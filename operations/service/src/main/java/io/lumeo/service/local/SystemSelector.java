@@ -1,8 +1,8 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -49,7 +49,8 @@ public record AlertService(LocalServiceContext context) {
   /// The result of sending a test message.
   public record ChannelTestResult(String channel, String result, String reason) {
     static ChannelTestResult of(DeliveryAttempt delivery) {
-      return new ChannelTestResult(delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
+      return new ChannelTestResult(
+          delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
     }
 
     public boolean isDelivered() {
@@ -58,7 +59,8 @@ public record AlertService(LocalServiceContext context) {
   }
 
   /// The alerts that a silence covers. Each field is a glob, or null for any.
-  public record SilenceScope(@Nullable String host, @Nullable String object, @Nullable String rule) {
+  public record SilenceScope(
+      @Nullable String host, @Nullable String object, @Nullable String rule) {
 
     /// Whether no field is set.
     boolean isEmpty() {
@@ -114,7 +116,7 @@ public record AlertService(LocalServiceContext context) {
       if (changed.isPresent() && !context.isAgentRunning(configuration)) {
         context.warn(
             ("no agent is running, so these alerts may be stale (last change: %s); run '%s'"
-                + " to check now")
+                    + " to check now")
                 .formatted(
                     changed.get().truncatedTo(ChronoUnit.SECONDS),
                     RemedyAction.DIAGNOSE.of().command()));
@@ -126,7 +128,8 @@ public record AlertService(LocalServiceContext context) {
   /// Adds a silence to the configuration.
   ///
   /// @throws IOException if the scope or reason is empty, or the configuration cannot be updated
-  public SilenceResult silence(SilenceScope scope, Duration length, String reason) throws IOException {
+  public SilenceResult silence(SilenceScope scope, Duration length, String reason)
+      throws IOException {
     if (scope.isEmpty()) {
       throw new StorageException.InvalidArgument(
           "a silence requires at least one of --on, --object and --rule");

@@ -8,7 +8,12 @@ import io.lumeo.forecasts.CapacityRequirement;
 /// @param missingBytes the capacity to add; free space in one group does not offset another
 /// @param unknown the number of objects with too little history, which count at their current usage
 public record CapacityPlanRow(
-    String host, String group, long capacityBytes, long neededBytes, long missingBytes, int unknown) {
+    String host,
+    String group,
+    long capacityBytes,
+    long neededBytes,
+    long missingBytes,
+    int unknown) {
 
   static CapacityPlanRow of(String host, String group, CapacityRequirement purchase) {
     return new CapacityPlanRow(

@@ -7,8 +7,8 @@ import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.reports.doctor.HealthCheckReport;
+import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.Inventory;
@@ -85,7 +85,8 @@ public record DoctorService(LocalServiceContext context) {
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private HealthCheckReport examine(LocatedSystem target) throws StorageSystemException, IOException {
+  private HealthCheckReport examine(LocatedSystem target)
+      throws StorageSystemException, IOException {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();
@@ -94,7 +95,9 @@ public record DoctorService(LocalServiceContext context) {
     var inventory = diagnosis.inventory();
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(BuiltInAlertRules.defaults());
     return withGrowthRules(
-        configuration, inventory, HealthChecker.check(diagnosis, host.advisor(inventory, options), rules));
+        configuration,
+        inventory,
+        HealthChecker.check(diagnosis, host.advisor(inventory, options), rules));
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.
@@ -103,7 +106,8 @@ public record DoctorService(LocalServiceContext context) {
     var extended =
         configuration.stream()
             .flatMap(rules ->
-                AutoExtendCandidate.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
+                AutoExtendCandidate.of(
+                    inventory.system(), inventory, rules.growth(), ForecastSource.none())
                     .stream())
             .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
             .map(AutoExtendCandidate::uuid)

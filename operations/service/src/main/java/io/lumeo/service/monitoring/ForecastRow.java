@@ -3,10 +3,10 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.CapacityKind;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.SeriesForecast;
+import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.trend.ForecastMethod;
 import io.lumeo.problem.Remedy;
 import java.util.List;
@@ -43,10 +43,7 @@ public record ForecastRow(
       double ratio, double ratioWithSnapshots, double ratioOfReachable, String description) {
     static ProvisioningRatios of(OverProvisioning ratios) {
       return new ProvisioningRatios(
-          ratios.ratio(),
-          ratios.ratioWithSnapshots(),
-          ratios.ratioOfReachable(),
-          ratios.text());
+          ratios.ratio(), ratios.ratioWithSnapshots(), ratios.ratioOfReachable(), ratios.text());
     }
   }
 
@@ -59,7 +56,9 @@ public record ForecastRow(
         forecast == null ? null : Long.valueOf(forecast.window().toSeconds()),
         forecast == null ? null : Long.valueOf(forecast.horizon().toSeconds()),
         help(host, usage),
-        usage.resource() == CapacityKind.DATA && ratios != null ? ProvisioningRatios.of(ratios) : null,
+        usage.resource() == CapacityKind.DATA && ratios != null
+            ? ProvisioningRatios.of(ratios)
+            : null,
         usage.levels(),
         usage.first(),
         withRemedies

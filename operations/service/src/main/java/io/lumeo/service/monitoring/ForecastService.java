@@ -1,14 +1,14 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.agent.forecast.UsageForecast;
+import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.agent.watch.IoDemand;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.forecasts.CapacityRequirement;
+import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.local.HostPoll;
@@ -101,7 +101,8 @@ public final class ForecastService implements AutoCloseable {
   public List<ForecastRow> forecasts() throws StorageException {
     var forecasts =
         polled.stream()
-            .flatMap(host -> host.usageForecasts().stream().map(usage -> new ResourceForecast(host, usage)))
+            .flatMap(host ->
+                host.usageForecasts().stream().map(usage -> new ResourceForecast(host, usage)))
             .filter(resource -> isSelected(resource.usage().uuid()))
             .sorted(ResourceForecast.SOONEST_FIRST)
             .toList();
@@ -117,7 +118,7 @@ public final class ForecastService implements AutoCloseable {
   /// The capacity that each volume group will need after the given number of months.
   ///
   /// @throws StorageException if there are no samples, the address matches nothing, or the months
-  ///     are not in 1 to 24
+  ///   are not in 1 to 24
   public List<CapacityPlanRow> purchases(int months) throws StorageException {
     var hosts = measured(polled);
     if (months < 1 || months > MAX_MONTHS) {
@@ -165,7 +166,8 @@ public final class ForecastService implements AutoCloseable {
           "a load forecast requires benchmark results and load samples",
           RemedyAction.MEASURE_LAYOUTS
               .of()
-              .withInstruction("run '{command}' once on the host, and let the agent run for a day"));
+              .withInstruction(
+                  "run '{command}' once on the host, and let the agent run for a day"));
     }
     return lines;
   }
@@ -305,7 +307,8 @@ public final class ForecastService implements AutoCloseable {
   private ForecastRow line(ResourceForecast resource, boolean isFirst) {
     double enough = isFirst ? HALF_FULL : NEARLY_FULL;
     boolean isUrgent =
-        !resource.usage().averted() && (resource.when().isPredicted() || resource.share() >= enough);
+        !resource.usage().averted()
+            && (resource.when().isPredicted() || resource.share() >= enough);
     return ForecastRow.of(resource.host(), resource.usage(), object != null || isUrgent);
   }
 

@@ -57,7 +57,7 @@ public record ReportService(LocalServiceContext context) {
       if (!context.isAgentRunning(read)) {
         context.warn(
             ("no agent is running, so the alerts in this report may be stale; run '%s' to"
-                + " check now")
+                    + " check now")
                 .formatted(RemedyAction.DIAGNOSE.of().command()));
       }
       boolean asHtml = html || settings.format() == Format.HTML;

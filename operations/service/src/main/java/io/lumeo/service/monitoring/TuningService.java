@@ -3,8 +3,8 @@ package io.lumeo.service.monitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.TuningResultStore;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ConfirmationDeclinedException;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateLocation;
@@ -12,8 +12,8 @@ import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.BenchmarkLimits;
 import io.lumeo.tuning.ScratchLocation;
-import io.lumeo.tuning.TuningReport;
 import io.lumeo.tuning.StorageTuner;
+import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// Benchmarks configuration choices on scratch volumes, after confirmation, and stores the results.
-public record TuningService(LocalServiceContext context, ScratchLocation place, BenchmarkLimits effort) {
+public record TuningService(
+    LocalServiceContext context, ScratchLocation place, BenchmarkLimits effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
   /// @throws StorageSystemException if the benchmark fails

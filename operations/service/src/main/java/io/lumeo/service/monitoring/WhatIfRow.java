@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// @param before the likely date without the scenario
 /// @param after the likely date with it
 /// @param gainedSeconds negative if the pool fills sooner; null if either date is beyond the
-///     horizon
+///   horizon
 public record WhatIfRow(
     String host,
     String object,

@@ -44,7 +44,7 @@ record GatewayDirectory(Path directory) {
     if (!Files.exists(socket)) {
       throw new StorageException.Failed(
           ("no gateway is listening on %s; start one and specify its 'data_dir' with --dir"
-              + " or as the SYSTEM of the address")
+                  + " or as the SYSTEM of the address")
               .formatted(socket));
     }
     return socket;
@@ -59,8 +59,7 @@ record GatewayDirectory(Path directory) {
       if (trusted.foreignOwner().isPresent()
           && !client.serverUser().equals(Optional.of(trusted.owner()))) {
         throw new StorageException.Denied(
-            "%s is served by a user other than the owner of its directory"
-                .formatted(socket()));
+            "%s is served by a user other than the owner of its directory".formatted(socket()));
       }
       var written = new AtomicBoolean();
       client.extents(

@@ -1,8 +1,8 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;

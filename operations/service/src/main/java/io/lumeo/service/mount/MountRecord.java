@@ -60,7 +60,8 @@ public record MountRecord(
 
   /// The record after a reboot: files, but no process and no device.
   MountRecord afterReboot() {
-    return new MountRecord(volume, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
+    return new MountRecord(
+        volume, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
   }
 
   /// The NBD device's connection, or null if there is none or it is unknown.

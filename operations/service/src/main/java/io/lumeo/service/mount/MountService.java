@@ -39,7 +39,8 @@ public record MountService(LocalServiceContext context) {
   ///
   /// @throws StorageSystemException if the volume does not exist
   /// @throws IOException if the caller is not root or declines, or a mount step fails
-  public MountResult mount(StorageAddress address, MountOptions options) throws StorageSystemException, IOException {
+  public MountResult mount(StorageAddress address, MountOptions options)
+      throws StorageSystemException, IOException {
     var directory = directory(address);
     var request = request(directory, address, options);
     var mounts = new VolumeMounter(directory, new ExternalToolRunner());
@@ -70,7 +71,8 @@ public record MountService(LocalServiceContext context) {
       throw noDirectory();
     }
     var system = address.system();
-    var named = system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
+    var named =
+        system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
     if (named.isPresent()) {
       return named.get();
     }
@@ -79,7 +81,8 @@ public record MountService(LocalServiceContext context) {
         : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
   }
 
-  private VolumeMounter.MountRequest request(Path directory, StorageAddress address, MountOptions options)
+  private VolumeMounter.MountRequest request(
+      Path directory, StorageAddress address, MountOptions options)
       throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
     String name;
@@ -111,14 +114,16 @@ public record MountService(LocalServiceContext context) {
         options.dev());
   }
 
-  private Volume find(Path directory, StorageAddress address) throws StorageSystemException, IOException {
+  private Volume find(Path directory, StorageAddress address)
+      throws StorageSystemException, IOException {
     return context.read(
         StorageAddress.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
   }
 
   /// The key of the mount record. A plain name is not resolved: a gateway directory has no
   /// credentials, and unmounting must work after the server has died.
-  private String recordName(Path dir, StorageAddress address) throws StorageSystemException, IOException {
+  private String recordName(Path dir, StorageAddress address)
+      throws StorageSystemException, IOException {
     return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
   }
 
@@ -145,7 +150,8 @@ public record MountService(LocalServiceContext context) {
 
   /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
   /// these as export names.
-  private Optional<Volume> lookUp(Path dir, StorageAddress address) throws StorageSystemException, IOException {
+  private Optional<Volume> lookUp(Path dir, StorageAddress address)
+      throws StorageSystemException, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {
       return Optional.empty();
@@ -157,7 +163,7 @@ public record MountService(LocalServiceContext context) {
       }
       throw new StorageException.InvalidArgument(
           ("cannot resolve '%s' because you have no administrator credentials in %s; use"
-              + " VOLUME or VOLUME@SNAPSHOT without a pool")
+                  + " VOLUME or VOLUME@SNAPSHOT without a pool")
               .formatted(path, dir));
     }
     return Optional.of(find(dir, address));

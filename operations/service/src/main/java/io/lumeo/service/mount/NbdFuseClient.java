@@ -48,7 +48,8 @@ enum NbdFuseClient {
   }
 
   /// Starts the client, waits until the file is usable, and returns the PID.
-  long start(ExternalToolRunner tools, FuseExport export, StartListener started) throws IOException {
+  long start(ExternalToolRunner tools, FuseExport export, StartListener started)
+      throws IOException {
     // `setsid` would only say that it could not run it.
     tools.run(debianPackage, List.of(program, "--version"));
     var own = Files.createTempDirectory("lumeo-mount-");
@@ -139,7 +140,9 @@ enum NbdFuseClient {
       while (!Files.exists(pidFile)) {
         if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
           throw new IOException(
-              program + " exited: " + Files.readString(log).lines().findFirst().orElse("no output"));
+              program
+                  + " exited: "
+                  + Files.readString(log).lines().findFirst().orElse("no output"));
         }
         if (System.nanoTime() > deadline) {
           throw new IOException(program + " is not ready after " + WAIT_SECONDS + " seconds");

@@ -52,7 +52,7 @@ final class VolumeMounter {
   /// A request to mount a volume.
   ///
   /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
-  ///     credentials to resolve it
+  ///   credentials to resolve it
   /// @param export the NBD export name
   /// @param written whether the volume contains any data or has an external origin
   /// @param suid whether set-user-ID bits and file capabilities take effect
@@ -171,7 +171,8 @@ final class VolumeMounter {
         : attachLoop(socket, export, mount);
   }
 
-  private MountRecord attachNbd(String socket, String export, MountRecord mount) throws IOException {
+  private MountRecord attachNbd(String socket, String export, MountRecord mount)
+      throws IOException {
     var device = nbdDevices.findFree();
     var attached = records.write(mount.withDevice(device));
     var command =
@@ -198,7 +199,8 @@ final class VolumeMounter {
     }
   }
 
-  private MountRecord attachLoop(String socket, String export, MountRecord mount) throws IOException {
+  private MountRecord attachLoop(String socket, String export, MountRecord mount)
+      throws IOException {
     var exposed = exposeAsFile(socket, export, mount);
     var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
     if (mount.readOnly()) {
@@ -208,7 +210,8 @@ final class VolumeMounter {
     return records.write(exposed.withDevice(tools.runChecked(MOUNT, command)));
   }
 
-  private MountRecord exposeAsFile(String socket, String export, MountRecord mount) throws IOException {
+  private MountRecord exposeAsFile(String socket, String export, MountRecord mount)
+      throws IOException {
     var fuse = Files.createTempDirectory("lumeo-volume-");
     var planned = saveRecord(mount.withFuse(fuse.toString(), null), fuse);
     var program = gateway.isPresent() ? NbdFuseClient.QEMU : NbdFuseClient.NBDFUSE;
@@ -272,12 +275,13 @@ final class VolumeMounter {
     }
     if (wanted == null) {
       throw new StorageException.InvalidArgument(
-          "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(request.name()));
+          "'%s' has no file system; create one with --fs ext4 or --fs xfs"
+              .formatted(request.name()));
     }
     if (request.written()) {
       throw new StorageException.AlreadyExists(
           ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
-              + " or trim this one if the data is not needed")
+                  + " or trim this one if the data is not needed")
               .formatted(request.name()));
     }
     tools.runChecked(wanted.debianPackage(), wanted.mkfsCommand(device));
@@ -358,7 +362,8 @@ final class VolumeMounter {
   }
 
   /// Another process may have reconnected an NBD device whose server went away.
-  private static boolean isSameConnection(MountRecord mount, Optional<NbdDevices.DeviceConnection> now) {
+  private static boolean isSameConnection(
+      MountRecord mount, Optional<NbdDevices.DeviceConnection> now) {
     var recorded = mount.connection();
     return recorded != null && now.filter(recorded::matches).isPresent();
   }
@@ -404,7 +409,8 @@ final class VolumeMounter {
   /// nbdfuse exits on unmount and qemu on a signal; until then they may still be sending.
   private static void awaitExit(long pid) throws IOException {
     var process =
-        ProcessHandle.of(pid).filter(it -> NbdFuseClient.NBDFUSE.matches(it) || NbdFuseClient.QEMU.matches(it));
+        ProcessHandle.of(pid)
+            .filter(it -> NbdFuseClient.NBDFUSE.matches(it) || NbdFuseClient.QEMU.matches(it));
     if (process.isEmpty()) {
       return;
     }

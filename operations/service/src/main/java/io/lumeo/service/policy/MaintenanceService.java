@@ -60,7 +60,8 @@ public record MaintenanceService(LocalServiceContext context) {
     var trims = trims(configuration, name);
     context.requester().stop().arm();
     try (var session = context.workspace(Optional.of(configuration))) {
-      return new PolicyRunService(context).forEach(configuration, host -> trim(session, host, trims));
+      return new PolicyRunService(context)
+          .forEach(configuration, host -> trim(session, host, trims));
     }
   }
 
@@ -69,7 +70,7 @@ public record MaintenanceService(LocalServiceContext context) {
   /// @param address its path is one policy, which may have been removed, or empty for all
   /// @throws StorageSystemException if the selected system fails
   /// @throws IOException if the policy does not exist, the caller declines, or the state is
-  ///     inaccessible
+  ///   inaccessible
   /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> prune(StorageAddress address)
       throws StorageSystemException, IOException, InterruptedException {
@@ -91,7 +92,8 @@ public record MaintenanceService(LocalServiceContext context) {
             : "expired snapshots of policy %s will be moved to the trash".formatted(policy));
     try (var session = context.workspace(covering)) {
       var found = new AtomicBoolean();
-      PolicyRunService.HostOperation work = host -> prune(session, host, configuration, policy, found);
+      PolicyRunService.HostOperation work =
+          host -> prune(session, host, configuration, policy, found);
       var results =
           located.isPresent()
               ? work.run(located.get().setup())
@@ -123,7 +125,8 @@ public record MaintenanceService(LocalServiceContext context) {
   private List<OperationResult> trim(
       LocalStateSession session, ManagedHost host, List<TrimSettings> trims)
       throws StorageSystemException, IOException {
-    var run = session.runContext(host, ForecastSource.none(), context.requester().stop()::isRequested);
+    var run =
+        session.runContext(host, ForecastSource.none(), context.requester().stop()::isRequested);
     var lines = new ArrayList<OperationResult>();
     for (var settings : trims) {
       var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());
@@ -143,7 +146,8 @@ public record MaintenanceService(LocalServiceContext context) {
   }
 
   /// The selected system; empty for all configured hosts.
-  private Optional<ConfiguredSystem> located(StorageAddress address) throws StorageSystemException, IOException {
+  private Optional<ConfiguredSystem> located(StorageAddress address)
+      throws StorageSystemException, IOException {
     if (address.system().isEmpty()
         && context.selector().host().isEmpty()
         && (context.selector().configuration() != null || Files.exists(context.file().path()))) {

@@ -7,8 +7,8 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VerificationSettings;
-import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.MinFreeSpaceRule;
+import io.lumeo.policies.SizeOrPercent;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,10 @@ final class PolicyFormatter {
   /// `7 daily`, `the last 3`, `never fewer than 2`.
   static List<String> retentionRules(ResolvedPolicy resolved) {
     var retentionRules = new ArrayList<String>();
-    resolved.retention().buckets().forEach((bucket, count) -> retentionRules.add(count + " " + bucket));
+    resolved
+        .retention()
+        .buckets()
+        .forEach((bucket, count) -> retentionRules.add(count + " " + bucket));
     if (resolved.retention().last() > 0) {
       retentionRules.add("the last " + resolved.retention().last());
     }

@@ -2,11 +2,11 @@ package io.lumeo.service.policy;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.AutoExtendCandidate;
+import io.lumeo.agent.runs.GrowthExplanation;
+import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
-import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
@@ -39,7 +39,8 @@ public record PolicyRunService(ServiceContext context) {
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration or the state database cannot be read
   /// @throws InterruptedException if the thread is interrupted
-  public PolicyRunResult run(String id) throws StorageSystemException, IOException, InterruptedException {
+  public PolicyRunResult run(String id)
+      throws StorageSystemException, IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
     var selected = new AtomicInteger();
@@ -49,7 +50,8 @@ public record PolicyRunService(ServiceContext context) {
               configuration,
               host -> {
                 var inventory = host.system().basicInventory();
-                var ended = ManualPolicyRun.run(workspace.runContext(host, inventory), policy, inventory);
+                var ended =
+                    ManualPolicyRun.run(workspace.runContext(host, inventory), policy, inventory);
                 selected.addAndGet(ended.selected());
                 return Stream.concat(
                         results(host, "snapshot.create", ended.created()),
@@ -79,7 +81,7 @@ public record PolicyRunService(ServiceContext context) {
               .of(id)
               .withInstruction(
                   ("list the policies with '%s', or the snapshots of a removed policy with"
-                      + " '{command}'")
+                          + " '{command}'")
                       .formatted(RemedyAction.LIST_POLICIES.of().command())));
     }
     return context.collectFromHosts(
@@ -100,9 +102,12 @@ public record PolicyRunService(ServiceContext context) {
     return context.collectFromHosts(
         configuration,
         (inventory, forecasts) ->
-            AutoExtendCandidate.of(inventory.system(), inventory, configuration.growth(), forecasts.get()).stream()
+            AutoExtendCandidate.of(
+                    inventory.system(), inventory, configuration.growth(), forecasts.get())
+                .stream()
                 .map(item ->
-                    new GrowthStatus(item, GrowthExplanation.of(inventory.system(), item, context.now())))
+                    new GrowthStatus(
+                        item, GrowthExplanation.of(inventory.system(), item, context.now())))
                 .toList());
   }
 

@@ -40,7 +40,7 @@ public record PolicyService(ServiceContext context) {
   /// A summary of a policy.
   ///
   /// @param volumes the number of selected volumes on all hosts at the last evaluation; null if
-  ///     there was none
+  ///   there was none
   /// @param next when the next run is due
   /// @param last when the last run started on any host; null if it never ran
   /// @param copied the time up to which all snapshots are replicated; null if none is
@@ -83,7 +83,11 @@ public record PolicyService(ServiceContext context) {
   /// @param version of the active configuration; 0 in a dry run
   /// @param hasAgent whether an agent runs the policies; false in a dry run
   public record PolicyEditResult(
-      String policy, String action, @Nullable PolicyDetails details, int version, boolean hasAgent) {}
+      String policy,
+      String action,
+      @Nullable PolicyDetails details,
+      int version,
+      boolean hasAgent) {}
 
   /// The files after an edit of one policy.
   public record EditedSources(String verb, String policy, List<ConfigFileText> sources) {}
@@ -135,7 +139,8 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<NextRun> nextRuns(@Nullable String id, int count) throws StorageSystemException, IOException {
+  public List<NextRun> nextRuns(@Nullable String id, int count)
+      throws StorageSystemException, IOException {
     var configuration = context.configuration();
     var all =
         id == null
@@ -146,7 +151,8 @@ public record PolicyService(ServiceContext context) {
             : List.of(find(configuration, id));
     var now = context.now();
     var runs = new ArrayList<NextRun>();
-    all.forEach(resolved -> runs.addAll(NextRun.of(resolved.id(), resolved.timetable(), now, count)));
+    all.forEach(
+        resolved -> runs.addAll(NextRun.of(resolved.id(), resolved.timetable(), now, count)));
     runs.sort(Comparator.comparing(NextRun::due).thenComparing(NextRun::policy));
     return runs;
   }
@@ -201,7 +207,8 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  public PolicyEditResult pause(String id, boolean paused, String reason) throws StorageSystemException, IOException {
+  public PolicyEditResult pause(String id, boolean paused, String reason)
+      throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -216,7 +223,8 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the caller declines or the configuration cannot be updated
-  public PolicyEditResult remove(String id, String reason) throws StorageSystemException, IOException {
+  public PolicyEditResult remove(String id, String reason)
+      throws StorageSystemException, IOException {
     return edit(
         context.configurationStore(""),
         reason,
@@ -346,7 +354,9 @@ public record PolicyService(ServiceContext context) {
         status.volumes(),
         nextRun(ResolvedPolicy.of(policy)).truncatedTo(ChronoUnit.SECONDS),
         last == null ? null : last.at().truncatedTo(ChronoUnit.SECONDS),
-        last == null ? null : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
+        last == null
+            ? null
+            : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
   }
 
@@ -358,7 +368,8 @@ public record PolicyService(ServiceContext context) {
     return selectors.stream().map(VolumeSelector::toString).toList();
   }
 
-  private static ResolvedPolicy find(Configuration configuration, String id) throws StorageSystemException {
+  private static ResolvedPolicy find(Configuration configuration, String id)
+      throws StorageSystemException {
     return ResolvedPolicy.of(configuration.policy(id));
   }
 }

@@ -37,7 +37,8 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
   }
 
   /// Runs `work` and writes its report to the pool's audit log, if there is one.
-  <T extends Record> T run(PoolLocation location, String verb, PoolLocation.PoolOperation<T> work) throws IOException {
+  <T extends Record> T run(PoolLocation location, String verb, PoolLocation.PoolOperation<T> work)
+      throws IOException {
     var home = location.auditDirectory();
     if (home.isEmpty()) {
       return work.run();
@@ -66,7 +67,8 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
     var intent = AuditEntry.of(environment.actor(), "local", verb, AuditResult.DONE, "");
     try {
       return begin(
-          LocalStateSession.open(environment, configuration, false), intent.withTargets(TARGETS, ""));
+          LocalStateSession.open(environment, configuration, false),
+          intent.withTargets(TARGETS, ""));
     } catch (IOException | RuntimeException e) { // the database throws unchecked exceptions
       var shortage = Agent.reserveOf(configuration.get()).shortage();
       var refusal = "the change was rejected because it cannot be audited: ";
@@ -91,7 +93,8 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
           (failure == null
                   ? intent.outcome(AuditResult.DONE, "")
                   : intent.outcome(AuditResult.FAILED, failure))
-              .withCommands(List.of(), Duration.ofNanos(System.nanoTime() - begunNanos), Optional.empty())
+              .withCommands(
+                  List.of(), Duration.ofNanos(System.nanoTime() - begunNanos), Optional.empty())
               .withChanges(new TreeMap<>(), new TreeMap<>(fields));
       try (operations) {
         pending.end(List.of(outcome));

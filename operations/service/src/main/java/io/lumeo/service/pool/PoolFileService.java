@@ -3,22 +3,22 @@ package io.lumeo.service.pool;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.ThinPoolView;
 import io.lumeo.pools.ExportController;
+import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
+import io.lumeo.pools.ThinPoolView;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.client.DirectoryPoolSystem;
-import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolLocation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.repair.MetadataCheckReport;
-import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.MetadataRecovery;
 import io.lumeo.thin.repair.MetadataRecoveryReport;
 import io.lumeo.thin.repair.MetadataRecoveryReport.DataLoss;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,7 +36,8 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   /// @param plan what is created, as an imperative
   /// @param maxMetadataBytes the most metadata that the format can use
   /// @param pool null in a dry run
-  public record PoolCreationResult(String plan, long maxMetadataBytes, @Nullable ThinPoolView pool) {}
+  public record PoolCreationResult(
+      String plan, long maxMetadataBytes, @Nullable ThinPoolView pool) {}
 
   /// The destination of rebuilt metadata.
   ///
@@ -49,7 +50,8 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   /// The result of a repair.
   ///
   /// @param recovery null if the check found nothing to repair
-  public record PoolRepairResult(MetadataCheckReport check, @Nullable MetadataRecoveryReport recovery) {}
+  public record PoolRepairResult(
+      MetadataCheckReport check, @Nullable MetadataRecoveryReport recovery) {}
 
   /// Creates the files of the pool.
   ///
@@ -69,7 +71,9 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
     }
     try (var volumes = ThinVolumeManager.create(files, format)) {
       return new PoolCreationResult(
-          plan, ThinVolumeManager.maxMetadataBytes(), new PoolHandle(volumes, ExportController.NONE).pool());
+          plan,
+          ThinVolumeManager.maxMetadataBytes(),
+          new PoolHandle(volumes, ExportController.NONE).pool());
     }
   }
 
@@ -80,7 +84,9 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   public PoolStatusLineView status() throws StorageSystemException, IOException {
     pool.rejectCluster();
     var server =
-        pool.isDirectory() ? PoolServerClient.find(pool.directory()) : Optional.<PoolServerClient>empty();
+        pool.isDirectory()
+            ? PoolServerClient.find(pool.directory())
+            : Optional.<PoolServerClient>empty();
     if (server.isPresent()) {
       return server.get().status();
     }
@@ -104,7 +110,9 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
                 pool,
                 "pool.check",
                 () ->
-                    runWithProgress("checking", progress -> OfflineMetadataTools.clearNeedsCheck(files, progress)))
+                    runWithProgress(
+                        "checking",
+                        progress -> OfflineMetadataTools.clearNeedsCheck(files, progress)))
         : runWithProgress("checking", progress -> OfflineMetadataTools.check(files, progress));
   }
 
@@ -124,15 +132,17 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   /// @param root the block of the root to use; 0 for the best candidate
   /// @param dataBlockBytes 0 unless neither the superblock nor the catalog has it
   /// @throws IOException if the pool is in use, the rebuild fails, or the caller declines
-  public PoolRepairResult repair(long root, long dataBlockBytes, RebuildTarget target) throws IOException {
+  public PoolRepairResult repair(long root, long dataBlockBytes, RebuildTarget target)
+      throws IOException {
     requireNotServed("repair");
-    var check = runWithProgress("checking", progress -> ThinVolumeManager.check(pool.files(), progress));
+    var check =
+        runWithProgress("checking", progress -> ThinVolumeManager.check(pool.files(), progress));
     if (check.isClean() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
             ("the metadata is consistent, so --root and --meta-size require --into; to redo"
-                + " a repair when nothing was written since, first move %1$s.damaged to %1$s and"
-                + " %1$s.damaged.catalog to %2$s")
+                    + " a repair when nothing was written since, first move %1$s.damaged to %1$s and"
+                    + " %1$s.damaged.catalog to %2$s")
                 .formatted(pool.files().metadata(), pool.files().catalog()));
       }
       return new PoolRepairResult(check, null);
@@ -178,11 +188,12 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
   }
 
   private interface RebuildStep {
-    MetadataRecoveryReport run(MetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
+    MetadataRecoveryReport run(
+        MetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
   }
 
-  private MetadataRecoveryReport rebuild(RebuildTarget target, String verb, String warning, RebuildStep build)
-      throws IOException {
+  private MetadataRecoveryReport rebuild(
+      RebuildTarget target, String verb, String warning, RebuildStep build) throws IOException {
     var into = target.into();
     try (var recovery = new MetadataRecovery(pool.files(), into, target.metadataBytes())) {
       var report = runWithProgress("rebuilding", progress -> build.run(recovery, progress));

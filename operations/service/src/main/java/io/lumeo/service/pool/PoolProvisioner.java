@@ -79,9 +79,10 @@ public final class PoolProvisioner {
     if (dataBytes() < format.dataBlockBytes()) {
       throw new StorageException.InvalidArgument(
           ("the data size %s is smaller than one block of %s; increase the size or reduce"
-              + " the block size")
+                  + " the block size")
               .formatted(
-                  HumanFormat.flooredBytes(dataBytes()), HumanFormat.flooredBytes(format.dataBlockBytes())));
+                  HumanFormat.flooredBytes(dataBytes()),
+                  HumanFormat.flooredBytes(format.dataBlockBytes())));
     }
   }
 
@@ -114,8 +115,9 @@ public final class PoolProvisioner {
     if (free < sizeBytes) {
       throw new StorageException.OutOfSpace(
           ("not enough space for %s of metadata at %s: %s free; choose another location or"
-              + " a smaller --meta-size")
-              .formatted(HumanFormat.flooredBytes(sizeBytes), path, HumanFormat.flooredBytes(free)));
+                  + " a smaller --meta-size")
+              .formatted(
+                  HumanFormat.flooredBytes(sizeBytes), path, HumanFormat.flooredBytes(free)));
     }
   }
 
@@ -150,7 +152,8 @@ public final class PoolProvisioner {
   }
 
   private long metadataBytes() throws IOException {
-    return Math.max(sizeBytes(files.metadata()), ThinVolumeManager.metadataBytes(format, dataBytes()));
+    return Math.max(
+        sizeBytes(files.metadata()), ThinVolumeManager.metadataBytes(format, dataBytes()));
   }
 
   private long dataBytes() throws IOException {

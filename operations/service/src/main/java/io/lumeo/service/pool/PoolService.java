@@ -23,18 +23,24 @@ import org.jspecify.annotations.Nullable;
 public record PoolService(ServiceContext context) {
   /// Changes one property of a pool or volume group, in a single plan.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport update(StorageAddress pool, PoolUpdateRequest wanted) throws StorageSystemException, IOException {
+  public ChangeReport update(StorageAddress pool, PoolUpdateRequest wanted)
+      throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
-        context, pool.system(), names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
+        context,
+        pool.system(),
+        names -> wanted.toChange(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport extend(StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
+  public ChangeReport extend(
+      StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context, pool.system(), names -> extension(thinPool(names, pool), data, metadata));
@@ -43,7 +49,8 @@ public record PoolService(ServiceContext context) {
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
   ///
   /// @param summary for the report
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
       throws StorageSystemException, IOException {
@@ -59,7 +66,8 @@ public record PoolService(ServiceContext context) {
   ///
   /// @param settings may contain only the maximum size
   /// @param thresholdPercent 0 to disable
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoExtend(
       StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
@@ -74,9 +82,11 @@ public record PoolService(ServiceContext context) {
 
   /// Sends a dm-thin message, such as `create_thin 0`.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport sendMessage(StorageAddress pool, String message) throws StorageSystemException, IOException {
+  public ChangeReport sendMessage(StorageAddress pool, String message)
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         pool.system(),
@@ -135,12 +145,15 @@ public record PoolService(ServiceContext context) {
             : " and %s of metadata".formatted(HumanFormat.flooredBytes(metadataBytes));
     return ChangeSet.of(changes)
         .withSummary(
-            "pool extended to %s of data%s".formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
+            "pool extended to %s of data%s"
+                .formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
   }
 
   private static Change autoExtendChange(Change.SetPoolOptions wanted, int threshold, int step)
       throws StorageException {
-    if (wanted.hasAdvancedOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
+    if (wanted.hasAdvancedOptions()
+        || wanted.discards() != null
+        || wanted.errorIfNoSpace() != null) {
       throw new StorageException.InvalidArgument(
           "--auto-extend-at can be combined only with --auto-extend-by and"
               + " --auto-extend-max; set other options separately");
@@ -152,7 +165,8 @@ public record PoolService(ServiceContext context) {
             : new Pool.AutoExtendRule(threshold, step, true, wanted.autoExtendMaximumBytes()));
   }
 
-  private static Pool thinPool(VolumeNameResolver names, StorageAddress address) throws StorageSystemException {
+  private static Pool thinPool(VolumeNameResolver names, StorageAddress address)
+      throws StorageSystemException {
     return address.path().isEmpty()
         ? find(names, "", Pool::isThin)
         : names.pool(address.path(), "thin pool", Pool::isThin);

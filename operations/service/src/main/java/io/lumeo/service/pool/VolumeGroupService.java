@@ -17,7 +17,8 @@ import java.util.function.Function;
 public record VolumeGroupService(ServiceContext context) {
   /// Adds blank block devices.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport addDevices(StorageAddress group, List<String> devices)
       throws StorageSystemException, IOException {
@@ -26,7 +27,8 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Restores the metadata from the backup with this file name, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport restoreMetadata(StorageAddress group, String backup)
       throws StorageSystemException, IOException {
@@ -35,15 +37,18 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Runs a maintenance task that applies to a whole group.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport maintain(StorageAddress group, MaintenanceTask task) throws StorageSystemException, IOException {
+  public ChangeReport maintain(StorageAddress group, MaintenanceTask task)
+      throws StorageSystemException, IOException {
     return onGroup(group, uuid -> new Change.Maintain(uuid, task));
   }
 
   /// Has dmeventd monitor a thin pool or a classic snapshot.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport monitor(StorageAddress address) throws StorageSystemException, IOException {
     var path = address.path();
@@ -58,7 +63,8 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Creates a thin pool.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport createThinPool(StorageAddress group, ThinPoolSpec pool)
       throws StorageSystemException, IOException {
@@ -79,9 +85,11 @@ public record VolumeGroupService(ServiceContext context) {
 
   /// Rebuilds the metadata of an inactive thin pool, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport repairThinPool(StorageAddress pool) throws StorageSystemException, IOException {
+  public ChangeReport repairThinPool(StorageAddress pool)
+      throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,
         pool.system(),
@@ -97,7 +105,8 @@ public record VolumeGroupService(ServiceContext context) {
             ofUuid.apply(names.pool(group.path(), "volume group", pool -> !pool.isThin()).uuid()));
   }
 
-  private static String thinPool(VolumeNameResolver names, String name) throws StorageSystemException {
+  private static String thinPool(VolumeNameResolver names, String name)
+      throws StorageSystemException {
     return names.pool(name, "thin pool", pool -> pool.isThin() && pool.parent() != null).uuid();
   }
 }

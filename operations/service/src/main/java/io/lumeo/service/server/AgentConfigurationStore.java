@@ -1,13 +1,13 @@
 package io.lumeo.service.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationLoader;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.problem.RemedyAction;
@@ -68,7 +68,8 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException {
+  public void checkWritable(List<ConfigFileText> sources)
+      throws StorageSystemException, IOException {
     managed.files().checkReplaceable(sources);
   }
 
@@ -105,7 +106,8 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
                 .formatted(errors.size(), errors.getFirst()));
   }
 
-  private ConfigurationLoader.ReloadResult reload(String author, String comment) throws IOException {
+  private ConfigurationLoader.ReloadResult reload(String author, String comment)
+      throws IOException {
     try {
       return managed.agent().reload(author, comment).get(RELOAD_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException _) {

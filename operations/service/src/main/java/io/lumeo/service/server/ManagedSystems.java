@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 /// Access to this process's agent: its systems, observations and configuration.
 ///
 /// @param files of the configuration
-public record ManagedSystems(EmbeddedAgent agent, AgentMonitoring watch, ConfigurationDirectory files) {
+public record ManagedSystems(
+    EmbeddedAgent agent, AgentMonitoring watch, ConfigurationDirectory files) {
 
   AgentState state() {
     return agent.state();
@@ -34,7 +35,8 @@ public record ManagedSystems(EmbeddedAgent agent, AgentMonitoring watch, Configu
   /// All configured systems, in the order of the file.
   public List<RegisteredSystem> members() {
     var polls =
-        watch.lastPolls().stream().collect(Collectors.toMap(poll -> poll.host().name(), poll -> poll));
+        watch.lastPolls().stream()
+            .collect(Collectors.toMap(poll -> poll.host().name(), poll -> poll));
     return configuration().hosts().stream()
         .map(host ->
             new RegisteredSystem(

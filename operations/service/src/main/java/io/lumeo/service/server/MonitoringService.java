@@ -3,21 +3,21 @@ package io.lumeo.service.server;
 import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.watch.GeneratedReport;
 import io.lumeo.alerts.Alert;
-import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.AlertDetails;
+import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
+import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
-import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.SampleAggregate;
-import io.lumeo.forecasts.SeriesForecast;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.SampleResolution;
-import io.lumeo.forecasts.TimeSeriesStore;
+import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
@@ -82,7 +82,8 @@ public record MonitoringService(ManagedSystems managed) {
         .map(AlertDetails::alert)
         .filter(any -> any.fingerprint().equals(id))
         .findFirst()
-        .orElseThrow(() -> new StorageException.NotFound("alert '%s' does not exist".formatted(id)));
+        .orElseThrow(
+            () -> new StorageException.NotFound("alert '%s' does not exist".formatted(id)));
   }
 
   /// Applies a remedy of an alert.
@@ -285,7 +286,8 @@ public record MonitoringService(ManagedSystems managed) {
   private List<List<Double>> forecastPoints(SeriesKey key, Instant until) {
     var outlook = managed.watch().outlooks().get(key.system());
     if (outlook == null
-        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof SeriesForecast forecast)
+        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null)
+            instanceof SeriesForecast forecast)
         || !forecast.from().isBefore(until)) {
       return List.of();
     }

@@ -5,10 +5,10 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
+import io.lumeo.storage.health.RemedyTarget;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,7 +30,8 @@ public record RegisteredSystem(
     List<String> commandOptions) {
 
   /// @throws StorageException.NotFound if there is none of that name
-  static RegisteredSystem named(String name, List<RegisteredSystem> members) throws StorageException {
+  static RegisteredSystem named(String name, List<RegisteredSystem> members)
+      throws StorageException {
     return members.stream()
         .filter(member -> member.name().equals(name))
         .findFirst()
@@ -39,7 +40,9 @@ public record RegisteredSystem(
                 "system '%s' does not exist; configured systems: %s"
                     .formatted(
                         name,
-                        members.stream().map(RegisteredSystem::name).collect(Collectors.joining(", ")))));
+                        members.stream()
+                            .map(RegisteredSystem::name)
+                            .collect(Collectors.joining(", ")))));
   }
 
   public String name() {
@@ -59,8 +62,10 @@ public record RegisteredSystem(
   }
 
   private Optional<ManagedHost> ready() {
-    return lastPoll.map(PollResult::host)
-        .or(() -> Optional.of(setupSupplier.get()).filter(host -> host.system().isInventoryCheap()));
+    return lastPoll
+        .map(PollResult::host)
+        .or(() ->
+            Optional.of(setupSupplier.get()).filter(host -> host.system().isInventoryCheap()));
   }
 
   /// The latest inventory. Cheap inventories are read now; others come from the last poll, so that

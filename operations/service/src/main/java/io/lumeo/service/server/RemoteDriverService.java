@@ -4,17 +4,17 @@ import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ProgressKind;
+import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
 import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
-import io.lumeo.service.client.InventoryPage;
 import io.lumeo.storage.ForwardingStorageSystem;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -40,7 +40,8 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public DriverDetails details(String name, String uuid) throws StorageSystemException, IOException {
+  public DriverDetails details(String name, String uuid)
+      throws StorageSystemException, IOException {
     return new DriverDetails(system(name).details(uuid));
   }
 
@@ -48,7 +49,8 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if it cannot be read
   /// @throws IOException if the system is not the served pool
-  public UnmodifiedExtents unmodified(String name, String uuid) throws StorageSystemException, IOException {
+  public UnmodifiedExtents unmodified(String name, String uuid)
+      throws StorageSystemException, IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
   }
 
@@ -96,7 +98,8 @@ public final class RemoteDriverService {
   ///
   /// @throws StorageSystemException if the plan is unknown or stale, or fails
   /// @throws IOException if the audit log cannot be written
-  public PlanOutcome apply(ServerServiceContext context, String name, String id, Optional<String> verb)
+  public PlanOutcome apply(
+      ServerServiceContext context, String name, String id, Optional<String> verb)
       throws StorageSystemException, IOException {
     var plan = cachedPlan(id);
     var planned =
@@ -129,7 +132,8 @@ public final class RemoteDriverService {
       throws StorageSystemException, IOException {
     var system = system(name);
 
-    var unfinished = system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+    var unfinished =
+        system.unfinishedPlans().stream().filter(one -> one.plan().id().equals(id)).findFirst();
     if (unfinished.isEmpty()) {
       return PlanOutcome.alreadyFinished(id);
     }

@@ -13,10 +13,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
-import io.lumeo.service.SystemHandle;
-import io.lumeo.service.UserInteraction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StateSession;
+import io.lumeo.service.SystemHandle;
+import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -65,13 +65,15 @@ public record ServerServiceContext(
   }
 
   @Override
-  public <T> T read(String system, SystemQuery<T> query) throws StorageSystemException, IOException {
+  public <T> T read(String system, SystemQuery<T> query)
+      throws StorageSystemException, IOException {
     var member = systems.member(system);
     return query.run(member.setup().system(), new VolumeNameResolver(member.requireInventory()));
   }
 
   @Override
-  public VolumeNameResolver readConfigured(String system) throws StorageSystemException, IOException {
+  public VolumeNameResolver readConfigured(String system)
+      throws StorageSystemException, IOException {
     var members = managed().members(system.isEmpty() ? host : Optional.of(system));
     if (members.size() != 1) {
       throw new StorageException.InvalidArgument("specify the 'system' that contains the volumes");

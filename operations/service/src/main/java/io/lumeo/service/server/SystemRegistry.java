@@ -1,8 +1,8 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.BuiltInAlertRules;
@@ -123,7 +123,9 @@ public final class SystemRegistry {
   /// The latest counts of a system, by uuid.
   public Map<String, Count> counts(RegisteredSystem member, Inventory inventory) {
     var all = new HashMap<String, Count>();
-    inventory.pools().forEach(one -> all.putAll(ExclusiveSizeCache.read(state(member), one.uuid()).byUuid()));
+    inventory
+        .pools()
+        .forEach(one -> all.putAll(ExclusiveSizeCache.read(state(member), one.uuid()).byUuid()));
     all.putAll(ExclusiveSizeCache.in(inventory));
     return all;
   }
@@ -141,7 +143,8 @@ public final class SystemRegistry {
     return counts;
   }
 
-  private synchronized void saveCounts(RegisteredSystem member, Inventory inventory, Map<String, Count> fresh) {
+  private synchronized void saveCounts(
+      RegisteredSystem member, Inventory inventory, Map<String, Count> fresh) {
     var state = state(member);
     var counted = inventory.volumes().stream().filter(volume -> fresh.containsKey(volume.uuid()));
     try {

@@ -74,7 +74,8 @@ public record ResolvedSnapshot(
   /// The audited operations of its system, in the caller's name.
   SnapshotOperations operations(ServiceContext context, StateSession workspace) throws IOException {
     var author = context.author();
-    var changes = workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));
+    var changes =
+        workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));
     return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
   }
 }

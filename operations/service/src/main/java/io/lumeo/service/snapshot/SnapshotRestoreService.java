@@ -3,14 +3,14 @@ package io.lumeo.service.snapshot;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.OperationResult;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotRestoreService(ServiceContext context) {
   /// Restores a snapshot to a new volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotReport toNewVolume(StorageAddress address, String name)
       throws StorageSystemException, IOException {
@@ -42,7 +43,8 @@ public record SnapshotRestoreService(ServiceContext context) {
 
   /// Replaces the content of the origin, after confirmation and a safety snapshot.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public SnapshotReport inPlace(StorageAddress address, boolean keepSnapshot)
       throws StorageSystemException, IOException {
@@ -83,12 +85,14 @@ public record SnapshotRestoreService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the snapshot or file does not exist
   /// @throws IOException if the snapshot cannot be mounted
-  public void download(StorageAddress address, String path, Path file) throws StorageSystemException, IOException {
+  public void download(StorageAddress address, String path, Path file)
+      throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
         var progress = context.progress(ProgressKind.STEPS)) {
       if (found.host().throughHelper()) {
-        throw new StorageSystemException.Denied("the root helper does not give access to volume content");
+        throw new StorageSystemException.Denied(
+            "the root helper does not give access to volume content");
       }
       var inspection =
           found
@@ -98,7 +102,9 @@ public record SnapshotRestoreService(ServiceContext context) {
         throw new StorageSystemException.Refused(
             "cannot download %s from %s: %s"
                 .formatted(
-                    HumanFormat.sanitize(path), found.name(), inspection.checks().getLast().detail()),
+                    HumanFormat.sanitize(path),
+                    found.name(),
+                    inspection.checks().getLast().detail()),
             RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
     } catch (StorageSystemException.Denied | StorageSystemException.CommandFailed failure) {
@@ -129,7 +135,8 @@ public record SnapshotRestoreService(ServiceContext context) {
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
     var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
     if (context.dryRun()) {
-      restores.restoreFiles(found.host(), found.snapshot(), files, directory, ProgressMonitor.none());
+      restores.restoreFiles(
+          found.host(), found.snapshot(), files, directory, ProgressMonitor.none());
       return found.dryRun("copy %s to %s".formatted(String.join(", ", files), directory));
     }
     boolean isNew = !run(found, "test", "-d", directory.toString()).succeeded();
@@ -141,7 +148,8 @@ public record SnapshotRestoreService(ServiceContext context) {
       requireOwn(found, directory);
     }
     try (var stop = InspectionCanceler.arm(context.requester())) {
-      return toResult(found, restores.restoreFiles(found.host(), found.snapshot(), files, directory, stop));
+      return toResult(
+          found, restores.restoreFiles(found.host(), found.snapshot(), files, directory, stop));
     } finally {
       if (isNew) {
         run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied

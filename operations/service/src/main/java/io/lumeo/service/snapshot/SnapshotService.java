@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotService(ServiceContext context) {
   /// Creates one snapshot, or several atomically.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport create(String system, List<SnapshotSpec> wanted)
       throws StorageSystemException, IOException {
@@ -40,7 +41,10 @@ public record SnapshotService(ServiceContext context) {
           var all = new ArrayList<Change.CreateSnapshot>();
           for (var one : wanted) {
             var origin = names.volumeOrSnapshot(one.origin());
-            var name = one.name() == null ? inventory.snapshotName(origin, inventory.takenAt()) : one.name();
+            var name =
+                one.name() == null
+                    ? inventory.snapshotName(origin, inventory.takenAt())
+                    : one.name();
             all.add(
                 new Change.CreateSnapshot(
                     origin.uuid(),
@@ -59,7 +63,8 @@ public record SnapshotService(ServiceContext context) {
 
   /// Rolls a volume back, after confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
@@ -67,7 +72,8 @@ public record SnapshotService(ServiceContext context) {
 
   /// Extends the store of a classic snapshot.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport extendStore(StorageAddress address, SizeChange size)
       throws StorageSystemException, IOException {
@@ -117,17 +123,20 @@ public record SnapshotService(ServiceContext context) {
 
   /// Protects a snapshot from deletion until the holder releases it.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport hold(StorageAddress address, String holder) throws StorageSystemException, IOException {
+  public SnapshotReport hold(StorageAddress address, String holder)
+      throws StorageSystemException, IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
 
   /// Releases a hold.
   ///
   /// @param isImplied whether the holder is only a default; it is then an error if only others hold
-  ///     the snapshot
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  ///   the snapshot
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotReport release(StorageAddress address, String holder, boolean isImplied)
       throws StorageSystemException, IOException {
@@ -145,7 +154,8 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the snapshot does not exist
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotReport verify(StorageAddress address, List<String> sentinels, Optional<Path> manifest)
+  public SnapshotReport verify(
+      StorageAddress address, List<String> sentinels, Optional<Path> manifest)
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
@@ -187,7 +197,8 @@ public record SnapshotService(ServiceContext context) {
     if (wanted.safety()) {
       var inventory = names.inventory();
       safety =
-          Objects.requireNonNullElse(wanted.safetyName(), inventory.safetySnapshotName(volume, inventory.takenAt()));
+          Objects.requireNonNullElse(
+              wanted.safetyName(), inventory.safetySnapshotName(volume, inventory.takenAt()));
       summary += "; its previous content is saved in snapshot '%s'".formatted(safety);
     }
     return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
@@ -195,7 +206,8 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// A UUID also finds a snapshot in the trash, which may be the base of a copy.
-  private static String uuid(VolumeNameResolver names, String snapshot) throws StorageSystemException {
+  private static String uuid(VolumeNameResolver names, String snapshot)
+      throws StorageSystemException {
     return names.inventory().volume(snapshot).isPresent()
         ? snapshot
         : names.snapshot(snapshot).uuid();
@@ -216,7 +228,8 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Another user's hold must be named explicitly.
-  private static void requireHolder(ResolvedSnapshot found, String user) throws StorageSystemException {
+  private static void requireHolder(ResolvedSnapshot found, String user)
+      throws StorageSystemException {
     var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
     if (!holders.isEmpty() && !holders.contains(user)) {
       throw new StorageSystemException.Refused(

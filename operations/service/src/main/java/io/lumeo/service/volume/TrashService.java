@@ -30,7 +30,8 @@ public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
       throws StorageSystemException, IOException {
@@ -54,7 +55,8 @@ public record TrashService(ServiceContext context) {
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport delete(List<VolumeLookup> refs) throws StorageSystemException, IOException {
     boolean prompts = context.requester().prompts();
@@ -66,7 +68,8 @@ public record TrashService(ServiceContext context) {
 
   /// Restores a volume from the trash under its former name.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport restore(StorageAddress address) throws StorageSystemException, IOException {
     return ChangeRunner.run(
@@ -82,9 +85,11 @@ public record TrashService(ServiceContext context) {
   /// Deletes a volume in the trash permanently, after confirmation.
   ///
   /// @param early whether to do so before its retention time is over
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport purge(StorageAddress address, boolean early) throws StorageSystemException, IOException {
+  public ChangeReport purge(StorageAddress address, boolean early)
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -93,7 +98,8 @@ public record TrashService(ServiceContext context) {
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport purgeAll(String system) throws StorageSystemException, IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
@@ -101,7 +107,8 @@ public record TrashService(ServiceContext context) {
     var loss = "everything in the trash will be permanently deleted: " + formatNames(trash);
     return trash.isEmpty()
         ? new ChangeReport(List.of())
-        : ChangeRunner.run(context, system, _ -> purgeChanges(inventory, trash, true).withLoss(loss));
+        : ChangeRunner.run(
+            context, system, _ -> purgeChanges(inventory, trash, true).withLoss(loss));
   }
 
   private static String systemOf(List<VolumeLookup> refs) throws StorageException {
@@ -127,7 +134,8 @@ public record TrashService(ServiceContext context) {
     return volumes;
   }
 
-  private Volume resolve(VolumeNameResolver names, VolumeLookup ref) throws StorageSystemException, IOException {
+  private Volume resolve(VolumeNameResolver names, VolumeLookup ref)
+      throws StorageSystemException, IOException {
     try {
       return ref.resolve(names);
     } catch (StorageSystemException.NotFound failure) {

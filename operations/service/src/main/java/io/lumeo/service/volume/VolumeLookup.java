@@ -2,9 +2,9 @@ package io.lumeo.service.volume;
 
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.SnapshotSelector;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
-import io.lumeo.storage.naming.SnapshotSelector;
 
 /// The address of a volume or snapshot, and which of the two it may name.
 public record VolumeLookup(StorageAddress address, Kind kind) {
@@ -54,13 +54,14 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
   /// is. Snapshots are often named after dates, and a repeated script must not hit a different one.
   ///
   /// @throws StorageSystemException if it was selected by time and there is no prompt
-  public void requireExactNameOrPrompt(VolumeNameResolver names, Volume found, boolean prompts) throws StorageSystemException {
+  public void requireExactNameOrPrompt(VolumeNameResolver names, Volume found, boolean prompts)
+      throws StorageSystemException {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
     if (!prompts && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
       throw new StorageSystemException.NotFound(
           ("snapshot %s does not exist, and selecting by time requires a confirmation"
-              + " prompt; did you mean %s?")
+                  + " prompt; did you mean %s?")
               .formatted(address.quoted(), names.address(found).quoted()));
     }
   }

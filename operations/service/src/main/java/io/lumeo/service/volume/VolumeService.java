@@ -14,8 +14,8 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.Change.MaintenanceTask;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 public record VolumeService(ServiceContext context) {
   /// Creates an empty volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport create(VolumeSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(
@@ -55,7 +56,8 @@ public record VolumeService(ServiceContext context) {
 
   /// Creates a writable clone.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport createClone(CloneSpec wanted) throws StorageSystemException, IOException {
     return change(
@@ -81,9 +83,11 @@ public record VolumeService(ServiceContext context) {
 
   /// Renames a volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport rename(VolumeLookup ref, String newName) throws StorageSystemException, IOException {
+  public ChangeReport rename(VolumeLookup ref, String newName)
+      throws StorageSystemException, IOException {
     return change(
         ref,
         (names, volume) -> {
@@ -96,7 +100,8 @@ public record VolumeService(ServiceContext context) {
   /// Changes the tags, the quota, or both. At least one must be given.
   ///
   /// @param quotaBytes 0 for no limit
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
       throws StorageSystemException, IOException {
@@ -106,15 +111,19 @@ public record VolumeService(ServiceContext context) {
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport resize(VolumeLookup ref, ResizeSpec wanted) throws StorageSystemException, IOException {
-    return change(ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
+  public ChangeReport resize(VolumeLookup ref, ResizeSpec wanted)
+      throws StorageSystemException, IOException {
+    return change(
+        ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport trim(VolumeLookup ref) throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
@@ -122,7 +131,8 @@ public record VolumeService(ServiceContext context) {
 
   /// Creates or removes the block device of a volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport activate(VolumeLookup ref, boolean active)
       throws StorageSystemException, IOException {
@@ -131,7 +141,8 @@ public record VolumeService(ServiceContext context) {
 
   /// Lets a volume be activated with its volume group.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoActivate(VolumeLookup ref) throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, MaintenanceTask.AUTOACTIVATE));
@@ -140,7 +151,8 @@ public record VolumeService(ServiceContext context) {
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport unlock(VolumeLookup ref, @Nullable String keyFile)
       throws StorageSystemException, IOException {
@@ -149,7 +161,8 @@ public record VolumeService(ServiceContext context) {
 
   /// Closes an encrypted volume.
   ///
-  /// @throws StorageSystemException if the object does not exist, or the change is rejected or fails
+  /// @throws StorageSystemException if the object does not exist, or the change is rejected or
+  ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport lock(VolumeLookup ref) throws StorageSystemException, IOException {
     return changeComplete(ref, Change.Lock::new);
@@ -159,12 +172,14 @@ public record VolumeService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public SpaceUsageExplanation explain(VolumeLookup ref) throws StorageSystemException, IOException {
+  public SpaceUsageExplanation explain(VolumeLookup ref)
+      throws StorageSystemException, IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
 
   private interface ChangeSetBuilder {
-    ChangeSet build(VolumeNameResolver names, Volume volume) throws StorageSystemException, IOException;
+    ChangeSet build(VolumeNameResolver names, Volume volume)
+        throws StorageSystemException, IOException;
   }
 
   private ChangeReport change(VolumeLookup ref, ChangeSetBuilder builder)
@@ -176,7 +191,8 @@ public record VolumeService(ServiceContext context) {
   private ChangeReport changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
       throws StorageSystemException, IOException {
     return change(
-        ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
+        ref,
+        (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopyValidator.check(volume).uuid())));
   }
 
   private static ChangeSet propertyChanges(
@@ -197,7 +213,8 @@ public record VolumeService(ServiceContext context) {
     var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
     return ChangeSet.of(changes)
         .withSummary(
-            "volume '%s' has %s and %s".formatted(volume.name(), VolumeTags.describe(after), quota));
+            "volume '%s' has %s and %s"
+                .formatted(volume.name(), VolumeTags.describe(after), quota));
   }
 
   private static ChangeSet resizeChanges(VolumeLookup ref, Volume volume, ResizeSpec wanted)
@@ -209,7 +226,8 @@ public record VolumeService(ServiceContext context) {
     long bytes = wanted.size().applyTo(volume.sizeBytes());
     var later = volume.open() ? "; connected clients see the new size after reopening it" : "";
     var summary =
-        "volume '%s' resized to %s%s".formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
+        "volume '%s' resized to %s%s"
+            .formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
     if (wanted.direction() == ResizeSpec.Direction.SHRINK
         || (wanted.direction() == ResizeSpec.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).withSummary(summary);
@@ -227,7 +245,8 @@ public record VolumeService(ServiceContext context) {
         grow == null
             ? FileSystemResize.GROW_IF_DETECTED
             : grow ? FileSystemResize.GROW : FileSystemResize.LEAVE;
-    var changes = ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).withSummary(summary);
+    var changes =
+        ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).withSummary(summary);
     var data = volume.data();
     boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;
     return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem

@@ -72,7 +72,9 @@ class InventoryPageTest {
     var row = page.rows().getFirst();
 
     for (var bad :
-        List.of(JsonRecordMapper.with(row, "template", 1), JsonRecordMapper.with(row, "usedBytes", 101L))) {
+        List.of(
+            JsonRecordMapper.with(row, "template", 1),
+            JsonRecordMapper.with(row, "usedBytes", 101L))) {
       assertThatThrownBy(() -> new InventoryPage(ALL, page.templates(), List.of(bad)))
           .hasMessageContaining("does not match its template");
     }

@@ -24,7 +24,8 @@ class VolumeExportTest {
           rbd:rbd/db:keyring=/etc/key             | <auth username='admin'>
           """)
   void libvirtXmlContainsTheAddress(String address, String source) {
-    assertThat(VolumeExport.of(address, false, false).libvirt().replaceAll("\\s+", " ")).contains(source);
+    assertThat(VolumeExport.of(address, false, false).libvirt().replaceAll("\\s+", " "))
+        .contains(source);
   }
 
   @Test

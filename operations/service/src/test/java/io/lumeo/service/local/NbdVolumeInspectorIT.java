@@ -28,7 +28,8 @@ class NbdVolumeInspectorIT {
     var inspector = new OwnerWarningInspector(pool, VolumeInspector.NONE, warnings::add);
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
-      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
+      assertThatThrownBy(
+              () -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
           .hasMessageStartingWith("no host is available to inspect");
     }
     assertThat(warnings)

@@ -3,8 +3,8 @@ package io.lumeo.service.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
@@ -60,7 +60,8 @@ class NbdVolumeInspectorTest {
   @Test
   void theHelperAttachesAndCleansUp() throws StorageSystemException {
     var found =
-        NbdVolumeInspector.create(host, true).inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
+        NbdVolumeInspector.create(host, true)
+            .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
     assertThat(host.executed()).allMatch(CommandAllowlist::allows);
     assertThat(ran())

@@ -28,7 +28,8 @@ class MountRecordStoreTest {
   }
 
   private MountRecord write(String volume) throws IOException {
-    var mount = MountRecord.planned(volume, "/mnt", false, records.bootId()).withDevice("/dev/nbd0");
+    var mount =
+        MountRecord.planned(volume, "/mnt", false, records.bootId()).withDevice("/dev/nbd0");
     return records.write(mount.withConnection(new NbdDevices.DeviceConnection(5, 6L)));
   }
 
@@ -90,8 +91,7 @@ class MountRecordStoreTest {
 
   /// The owner can replace the directory at any time.
   @Test
-  void rejectsADirectorySwappedDuringARead(@TempDir Path elsewhere)
-      throws Exception {
+  void rejectsADirectorySwappedDuringARead(@TempDir Path elsewhere) throws Exception {
     write("v");
     var dir = directory.resolve("mounts");
     var mine = records.read("v").orElseThrow();

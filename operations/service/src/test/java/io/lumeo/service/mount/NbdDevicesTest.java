@@ -68,7 +68,9 @@ class NbdDevicesTest {
     var ours = new DeviceConnection(5, 1234L);
     assertThat(ours.matches(new DeviceConnection(5, 1234L))).isTrue();
     assertThat(ours.matches(new DeviceConnection(6, 1234L))).isFalse();
-    assertThat(ours.matches(new DeviceConnection(5, 99_999L))).as("the number is used again").isFalse();
+    assertThat(ours.matches(new DeviceConnection(5, 99_999L)))
+        .as("the number is used again")
+        .isFalse();
 
     var leftToTheKernel = new DeviceConnection(5, null);
     assertThat(leftToTheKernel.matches(new DeviceConnection(5, 99_999L))).isTrue();

@@ -3,7 +3,6 @@ package io.lumeo.service.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +47,9 @@ class NbdFuseClientTest {
 
   private void start(String script) throws IOException {
     NbdFuseClient.NBDFUSE.start(
-        new ShellToolRunner(script), new NbdFuseClient.FuseExport("s", "v", Path.of("disk"), false), pids::add);
+        new ShellToolRunner(script),
+        new NbdFuseClient.FuseExport("s", "v", Path.of("disk"), false),
+        pids::add);
   }
 
   @Test

@@ -25,7 +25,8 @@ class VolumeServiceTest extends ServiceFixture {
   @Test
   void aChangeIsAudited() throws Exception {
     var audit = new AuditService(context);
-    var found = audit.search(new AuditService.AuditFilter(null, null, "volume.create", null, null, 10));
+    var found =
+        audit.search(new AuditService.AuditFilter(null, null, "volume.create", null, null, 10));
     assertThat(found.lines()).map(AuditService.AuditRow::result).contains("done");
     assertThat(audit.verify().intact()).isTrue();
   }
@@ -33,7 +34,9 @@ class VolumeServiceTest extends ServiceFixture {
   @Test
   void aRelativeSizeIsAddedToTheCurrentOne() throws Exception {
     new VolumeService(context)
-        .resize(DB, new ResizeSpec(new SizeChange(1, 64 * MIB), ResizeSpec.Direction.GROW, false, false));
+        .resize(
+            DB,
+            new ResizeSpec(new SizeChange(1, 64 * MIB), ResizeSpec.Direction.GROW, false, false));
     assertThat(DB.resolve(names("a")).sizeBytes()).isEqualTo(128 * MIB);
   }
 

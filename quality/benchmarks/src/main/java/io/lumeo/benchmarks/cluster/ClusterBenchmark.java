@@ -55,10 +55,12 @@ public final class ClusterBenchmark {
     return List.of();
   }
 
-  private ClusterBenchmarkTarget<? super VolumeBenchmarkCase> contestant(String system) throws IOException {
+  private ClusterBenchmarkTarget<? super VolumeBenchmarkCase> contestant(String system)
+      throws IOException {
     var directory = Files.createDirectory(scratch.resolve(system));
     return switch (system) {
-      case "lumeo" -> new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root.resolve("bin/lumeo"), directory));
+      case "lumeo" ->
+          new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root.resolve("bin/lumeo"), directory));
       case "ceph" -> new VolumeWorkloadRunner(new CephBenchmarkCluster(root, directory));
       case "hdfs" -> new HdfsCluster(root, directory);
       case "plain" -> new LocalWriteBaseline(directory);
@@ -71,10 +73,12 @@ public final class ClusterBenchmark {
     return switch (row) {
       case START ->
           Optional.of(
-              new BenchmarkResult(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
+              new BenchmarkResult(
+                  row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
       case REPAIR ->
           Optional.of(
-              new BenchmarkResult(row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
+              new BenchmarkResult(
+                  row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
       case LEADER_KILLED_GROWING ->
           Optional.of(
               new BenchmarkResult(

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
-import io.lumeo.benchmarks.Medians;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
+import io.lumeo.benchmarks.Medians;
 import io.lumeo.benchmarks.cluster.BenchmarkCase.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,8 +33,8 @@ final class ClusterMeasurements<R extends BenchmarkCase> {
   /// Measures.
   ///
   /// @param all ours first
-  static <R extends BenchmarkCase> ClusterMeasurements<R> of(R row, List<ClusterBenchmarkTarget<? super R>> all)
-      throws IOException, InterruptedException {
+  static <R extends BenchmarkCase> ClusterMeasurements<R> of(
+      R row, List<ClusterBenchmarkTarget<? super R>> all) throws IOException, InterruptedException {
     var rounds = new ClusterMeasurements<>(row, all.getFirst().name());
     var able = all.stream().filter(one -> one.unsupportedReason(row).isEmpty()).toList();
     boolean once = row.kind() == Kind.ONCE;
@@ -42,9 +42,11 @@ final class ClusterMeasurements<R extends BenchmarkCase> {
         round < (once ? 1 : COUNT);
         round++) {
       for (var one : able) {
-        BenchmarkSubprocess.run("sync"); // nobody pays for what the one before has left in the page cache
+        BenchmarkSubprocess.run(
+            "sync"); // nobody pays for what the one before has left in the page cache
         double value = one.measure(row);
-        BenchmarkProgressLog.print("%-52s %-20s %14s".formatted(row.title(), one.name(), row.text(value)));
+        BenchmarkProgressLog.print(
+            "%-52s %-20s %14s".formatted(row.title(), one.name(), row.text(value)));
         if (round >= 0) {
           rounds.values.computeIfAbsent(one.name(), _ -> new ArrayList<>()).add(value);
         }

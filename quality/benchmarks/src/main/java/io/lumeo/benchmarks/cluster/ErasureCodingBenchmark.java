@@ -33,7 +33,8 @@ public final class ErasureCodingBenchmark {
 
   public static List<BenchmarkResult> run() throws IOException {
     var isaL =
-        ErasureEngine.isaL().orElseThrow(() -> new IOException("ISA-L is missing; install libisal2"));
+        ErasureEngine.isaL()
+            .orElseThrow(() -> new IOException("ISA-L is missing; install libisal2"));
     var figures = new ArrayList<>(figures("ISA-L", isaL, 10));
     figures.addAll(figures("Java", ErasureEngine.java(), 3));
     return figures;

@@ -4,8 +4,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// A cluster that keeps three copies of each file, as [FileWorkloadRunner] needs it. Uploads and downloads
-/// are thread-safe.
+/// A cluster that keeps three copies of each file, as [FileWorkloadRunner] needs it. Uploads and
+/// downloads are thread-safe.
 interface FileClusterUnderTest extends Closeable {
   String name();
 

@@ -21,12 +21,14 @@ public record FilesBenchmark(Path root, Path scratch) {
     return run(EnumSet.of(FileBenchmarkCase.LISTING));
   }
 
-  private List<BenchmarkResult> run(Set<FileBenchmarkCase> rows) throws IOException, InterruptedException {
+  private List<BenchmarkResult> run(Set<FileBenchmarkCase> rows)
+      throws IOException, InterruptedException {
     var figures = new ArrayList<BenchmarkResult>();
     var directory = within(scratch, "files");
     try (var ours = new FileWorkloadRunner(new LumeoFileCluster(root, within(directory, "lumeo")));
         var hdfs = new HdfsCluster(root, within(directory, "hdfs"));
-        var moose = new FileWorkloadRunner(new MooseFsCluster(root, within(directory, "moosefs")))) {
+        var moose =
+            new FileWorkloadRunner(new MooseFsCluster(root, within(directory, "moosefs")))) {
       for (var row : rows) {
         var rounds = ClusterMeasurements.of(row, List.of(ours, hdfs, moose));
         figures.add(rounds.beside(hdfs));

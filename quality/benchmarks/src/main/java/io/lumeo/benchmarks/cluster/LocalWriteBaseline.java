@@ -53,7 +53,8 @@ record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<Volu
   /// Requests a second that reach all three files.
   private double rate(String... options) throws IOException, InterruptedException {
     var job = new ArrayList<>(List.of(options));
-    job.addAll(List.of("--thread", "--group_reporting", "--size=" + VolumeWorkloadRunner.STREAM_BYTES));
+    job.addAll(
+        List.of("--thread", "--group_reporting", "--size=" + VolumeWorkloadRunner.STREAM_BYTES));
     for (int copy = 0; copy < COPIES; copy++) {
       job.addAll(List.of("--name=copy", "--filename=" + file(copy)));
     }

@@ -65,7 +65,8 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   @Override
   public void create(String volume, long sizeBytes) throws IOException {
     submit(
-        new ClusterVolumeChange.Create(uuid(volume), volume, sizeBytes, THREE_REPLICAS, new TreeSet<>()));
+        new ClusterVolumeChange.Create(
+            uuid(volume), volume, sizeBytes, THREE_REPLICAS, new TreeSet<>()));
   }
 
   @Override
@@ -89,7 +90,9 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   @Override
   public Duration snapshot(String volume, String snapshot) throws IOException {
-    var one = new ClusterVolumeChange.SnapshotSpec(uuid(volume), uuid(snapshot), snapshot, new TreeSet<>());
+    var one =
+        new ClusterVolumeChange.SnapshotSpec(
+            uuid(volume), uuid(snapshot), snapshot, new TreeSet<>());
     return submit(new ClusterVolumeChange.Snapshot(List.of(one)));
   }
 

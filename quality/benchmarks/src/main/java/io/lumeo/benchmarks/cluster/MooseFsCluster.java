@@ -37,7 +37,8 @@ final class MooseFsCluster implements FileClusterUnderTest {
   @Override
   public void start() throws IOException, InterruptedException {
     var command = List.of("unshare", "--net", script.toString(), directory.toString());
-    program = BenchmarkSubprocess.start(directory.resolve("ready"), directory.resolve("up.log"), command);
+    program =
+        BenchmarkSubprocess.start(directory.resolve("ready"), directory.resolve("up.log"), command);
   }
 
   @Override
@@ -75,7 +76,8 @@ final class MooseFsCluster implements FileClusterUnderTest {
     var network = "--net=/proc/%d/ns/net".formatted(requireNonNull(program).pid());
     for (int number = 1; number < count; number++) {
       var copy = first.resolveSibling("%03d".formatted(number));
-      BenchmarkSubprocess.run("nsenter", network, "mfsmakesnapshot", first.toString(), copy.toString());
+      BenchmarkSubprocess.run(
+          "nsenter", network, "mfsmakesnapshot", first.toString(), copy.toString());
     }
   }
 

@@ -162,7 +162,9 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       throws IOException, InterruptedException {
     try (var threads = Executors.newCachedThreadPool()) {
       var running =
-          jobs.stream().map(job -> threads.submit(() -> FioProcess.slowestWriteMillis(job))).toList();
+          jobs.stream()
+              .map(job -> threads.submit(() -> FioProcess.slowestWriteMillis(job)))
+              .toList();
       try {
         running.getFirst().get(UNTIL_KILL.toMillis(), TimeUnit.MILLISECONDS);
         throw new IOException("a writer has ended before the node was killed");

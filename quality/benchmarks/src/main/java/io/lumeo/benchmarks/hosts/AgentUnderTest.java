@@ -47,7 +47,8 @@ final class AgentUnderTest implements AutoCloseable {
                 + settings);
     var command = host.on(lumeo.toString(), "agent", "--config=" + configuration);
     var program =
-        BenchmarkSubprocess.start(directory.resolve("state/state.db"), directory.resolve("agent.log"), command);
+        BenchmarkSubprocess.start(
+            directory.resolve("state/state.db"), directory.resolve("agent.log"), command);
     return new AgentUnderTest(
         program, configuration, URI.create("http://127.0.0.1:%d/metrics".formatted(port)));
   }

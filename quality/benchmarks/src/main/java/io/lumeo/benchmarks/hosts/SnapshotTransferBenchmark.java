@@ -3,11 +3,11 @@ package io.lumeo.benchmarks.hosts;
 import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
-import io.lumeo.benchmarks.Medians;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
 import io.lumeo.benchmarks.DirectoryCleaner;
-import io.lumeo.commands.HostCommand;
+import io.lumeo.benchmarks.Medians;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -100,11 +100,13 @@ public final class SnapshotTransferBenchmark {
   }
 
   /// As the driver of LVM does it, piece by piece.
-  private void transfer(CommandRunner one, CommandRunner other) throws IOException, InterruptedException {
+  private void transfer(CommandRunner one, CommandRunner other)
+      throws IOException, InterruptedException {
     var read = Pipe.open();
     var written = Pipe.open();
     var reading = begin(one, HostCommand.of(read()).withSink(read.sink()), read.sink());
-    var writing = begin(other, HostCommand.of(write()).withSource(written.source()), written.source());
+    var writing =
+        begin(other, HostCommand.of(write()).withSource(written.source()), written.source());
     var digest = new PaddedDigest();
     try (var source = read.source();
         var sink = written.sink()) {

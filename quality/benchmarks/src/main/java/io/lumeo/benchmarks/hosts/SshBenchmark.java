@@ -53,7 +53,8 @@ public final class SshBenchmark {
   private static double byReport(Path lumeo, RecordedHost host, Path configuration)
       throws IOException, InterruptedException {
     var began = System.nanoTime();
-    var report = BenchmarkSubprocess.run(host.on(lumeo.toString(), "report", "--config=" + configuration));
+    var report =
+        BenchmarkSubprocess.run(host.on(lumeo.toString(), "report", "--config=" + configuration));
     var seconds = secondsSince(began);
     var named = report.lines().filter(line -> line.matches("#+ .*host-\\d+.*")).count();
     if (named < HOSTS) {

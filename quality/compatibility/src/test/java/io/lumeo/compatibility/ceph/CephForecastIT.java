@@ -11,27 +11,27 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.ceph.CephDriver;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import io.lumeo.forecasts.ExhaustionForecast;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.reports.MarkdownReport;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.content.VolumeInspector;
-import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.CommandTranscript;
+import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +69,8 @@ class CephForecastIT {
         CephDriver.openOnHost(
             host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
     var setup = new ManagedHost(configuration.hosts().getFirst(), system, host);
-    var seen = new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
+    var seen =
+        new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
     var tenant = seen.inventory().pool("example/tenant").orElseThrow();
     var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
@@ -93,7 +94,8 @@ class CephForecastIT {
       var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
 
       var dates = monitoring.forecast("big", NOW).orElseThrow().datesOf(pool.uuid());
-      assertThat(Duration.between(NOW, ExhaustionForecast.first(dates).orElseThrow().when().likely()))
+      assertThat(
+              Duration.between(NOW, ExhaustionForecast.first(dates).orElseThrow().when().likely()))
           .isBetween(Duration.ofDays(12), Duration.ofDays(16));
       var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
       assertThat(MarkdownReport.render(report))

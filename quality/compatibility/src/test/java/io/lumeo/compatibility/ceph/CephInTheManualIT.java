@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.ceph;
 
-import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.rig.CephTestCluster;
@@ -26,7 +26,8 @@ public class CephInTheManualIT {
               .formatted(rig.daemons().configuration());
       new DocPageRunner(scratch)
           .runBesideServers(
-              ExecutableDocPage.read(RepositoryPaths.root().resolve("docs/how-to").resolve(PAGE)), setUp);
+              ExecutableDocPage.read(RepositoryPaths.root().resolve("docs/how-to").resolve(PAGE)),
+              setUp);
     }
   }
 }

@@ -3,20 +3,20 @@ package io.lumeo.compatibility.ceph;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.ceph.CephDriver;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.NbdVolumeInspector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -131,7 +131,9 @@ class OperationsOnCephIT extends OperationsSuite {
     }
 
     private void qemuIo(String spec, String command) {
-      ExternalTool.named("qemu-io").run("-f", "raw", "-c", command, rig.qemuAddress(spec)).expectSuccess();
+      ExternalTool.named("qemu-io")
+          .run("-f", "raw", "-c", command, rig.qemuAddress(spec))
+          .expectSuccess();
     }
 
     /// The file system of `quiet`, which is edited here.
@@ -188,7 +190,10 @@ class OperationsOnCephIT extends OperationsSuite {
     @Override
     public boolean holds(String uuid, String name) throws StorageSystemException {
       fetch(String.valueOf(system.details(uuid).get("rbd")));
-      return ExternalTool.named("debugfs").run("-R", "cat " + name, image()).stdout().equals(name + "\n");
+      return ExternalTool.named("debugfs")
+          .run("-R", "cat " + name, image())
+          .stdout()
+          .equals(name + "\n");
     }
 
     @Override

@@ -3,10 +3,10 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.BootedDebian;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,7 +98,9 @@ class AnsibleSetsUpAClusterIT {
             .replace("lumeo.deb", debianPackage().toString());
     var model = directory.resolve("debian");
     BootedDebian.install(model, "adduser,apt,systemd,dbus,openssh-server,python3-apt,sudo");
-    ExternalTool.named("ssh-keygen").run("-q", "-N", "", "-f", directory.resolve("key")).expectSuccess();
+    ExternalTool.named("ssh-keygen")
+        .run("-q", "-N", "", "-f", directory.resolve("key"))
+        .expectSuccess();
     Files.copy(
         directory.resolve("key.pub"),
         Files.createDirectories(model.resolve("root/.ssh")).resolve("authorized_keys"));

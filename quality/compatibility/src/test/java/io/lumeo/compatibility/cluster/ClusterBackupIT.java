@@ -1,8 +1,8 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.ExecutableDocPage;
-import io.lumeo.compatibility.EveryCommandInTheDocsIT;
 import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -23,7 +23,8 @@ class ClusterBackupIT {
 
   @Test
   void thePageDoesWhatItSays() throws IOException, InterruptedException {
-    var page = RepositoryPaths.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
+    var page =
+        RepositoryPaths.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
     new DocPageRunner(scratch).run(ExecutableDocPage.read(page));
   }
 }

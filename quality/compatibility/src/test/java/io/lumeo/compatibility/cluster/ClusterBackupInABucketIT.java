@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.backup.BackupDirectories;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.server.InProcessCli;
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,8 @@ class ClusterBackupInABucketIT {
       cluster.stop("datanode-1");
       assertThat(lumeo(restoreMaster).stderr()).contains("existing state");
       BackupDirectories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
-      BackupDirectories.delete(cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
+      BackupDirectories.delete(
+          cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");
       ok(restoreMaster);
       cluster.start("master-1");

@@ -1,8 +1,8 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.ExecutableDocPage;
-import io.lumeo.compatibility.EveryCommandInTheDocsIT;
 import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -18,12 +18,14 @@ import org.junit.jupiter.params.provider.FieldSource;
 @Tag("api")
 @Tag("docs")
 public class ClusterMaintenanceDocsIT {
-  public static final List<String> PAGES = List.of("reference/cluster-api.md", "how-to/cluster-maintenance.md");
+  public static final List<String> PAGES =
+      List.of("reference/cluster-api.md", "how-to/cluster-maintenance.md");
 
   @ParameterizedTest
   @FieldSource("PAGES")
   void aPageDoesWhatItSays(String page, @TempDir Path scratch)
       throws IOException, InterruptedException {
-    new DocPageRunner(scratch).run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));
+    new DocPageRunner(scratch)
+        .run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));
   }
 }

@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A cluster of real processes, each on one of [NamespaceMachines]: 3 masters, 4 datanodes and 2 gateways.
+/// A cluster of real processes, each on one of [NamespaceMachines]: 3 masters, 4 datanodes and 2
+/// gateways.
 final class ClusterOnMachines implements AutoCloseable {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
 

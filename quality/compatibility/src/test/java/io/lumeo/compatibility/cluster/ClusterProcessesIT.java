@@ -7,10 +7,10 @@ import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,7 +102,8 @@ class ClusterProcessesIT {
             .replaceFirst("systemctl kill --signal=(\\w+) .*", "kill -$1 " + pid);
     var file = Files.writeString(directory.resolve("logrotate.conf"), rule);
     var requests = "http://%s/api/v1/wal/cleanup#[1-1000000]".formatted(address);
-    try (var _ = ExternalTool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
+    try (var _ =
+        ExternalTool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
       for (int round = 0; round < 3; round++) {
         await()
             .atMost(TestTimeouts.HANG)
@@ -123,7 +124,8 @@ class ClusterProcessesIT {
     List<ProcessHandle> children;
     try (var up = up("--address", address, "--restart-after", "1s")) {
       InProcessCli.run("volume", "rename", "vol0", "kept", "--dir", directory).expectSuccess();
-      assertThat(LumeoUpProcess.brief().run("cluster", "up", directory).stderr()).contains("is in use");
+      assertThat(LumeoUpProcess.brief().run("cluster", "up", directory).stderr())
+          .contains("is in use");
 
       ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
       up.await(() -> up.output().contains("gateway-1 is started again"));

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.DocPageRunner;
+import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -25,6 +25,7 @@ public class ClusterSetUpPagesIT {
   @FieldSource("PAGES")
   void aPageDoesWhatItSays(String page, @TempDir Path scratch)
       throws IOException, InterruptedException {
-    new DocPageRunner(scratch).run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));
+    new DocPageRunner(scratch)
+        .run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));
   }
 }

@@ -2,9 +2,9 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.compatibility.ExecutableDocPage;
 import io.lumeo.compatibility.ExecutableDocPage.Step;
-import io.lumeo.compatibility.DocPageRunner;
 import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("node")
 @Tag("cluster")
 public class ClusterTutorialIT {
-public static final String PAGE = "docs/tutorials/first-cluster.md";
+  public static final String PAGE = "docs/tutorials/first-cluster.md";
   private static final String UP = "lumeo cluster up cluster";
 
   /// On a starved machine replicas lag and are struck, and the datanode might have the only one.

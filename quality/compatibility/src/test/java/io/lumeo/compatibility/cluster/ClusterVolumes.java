@@ -9,8 +9,8 @@ import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.compatibility.ServedVolumes;
@@ -35,7 +35,8 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   /// Makes such a cluster, and starts nothing.
   static LocalCluster layOut(Path directory, int masters, int datanodes) throws IOException {
-    var shape = new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var shape =
+        new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
     var place =
         LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape).directory();
     for (int number = 1; masters > 1 && number <= masters; number++) {
@@ -87,7 +88,9 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public void createClone(String name, String snapshot) throws IOException {
-    submit(new ClusterVolumeChange.Clone(info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
+    submit(
+        new ClusterVolumeChange.Clone(
+            info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
   }
 
   /// A snapshot is refused if a busy machine takes too long to flush, and a gateway gives a lease

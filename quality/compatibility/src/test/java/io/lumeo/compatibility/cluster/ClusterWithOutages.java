@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.compatibility.UnixSocketRelay;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.TestTimeouts;
+import io.lumeo.compatibility.UnixSocketRelay;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /// datanode and the leading master get `kill -9`; they are started again when the work has gone on
 /// without them.
 ///
-/// Work is measured in bytes over NBD, and a [UnixSocketRelay] holds the client while they are killed. So
-/// however the machine is loaded, the work cannot be over before the outage begins.
+/// Work is measured in bytes over NBD, and a [UnixSocketRelay] holds the client while they are
+/// killed. So however the machine is loaded, the work cannot be over before the outage begins.
 final class ClusterWithOutages implements AfterAllCallback {
   private static final int MASTERS = 3;
   private static final long NEVER = Long.MAX_VALUE;
@@ -74,7 +74,9 @@ final class ClusterWithOutages implements AfterAllCallback {
     private volatile boolean isAwaited;
 
     Served() throws IOException {
-      relay = new UnixSocketRelay(directory.resolve("nbd.sock"), processes.nbdSocket("gateway-1"), this::at);
+      relay =
+          new UnixSocketRelay(
+              directory.resolve("nbd.sock"), processes.nbdSocket("gateway-1"), this::at);
     }
 
     @Override

@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 /// and go past the stores' logs.
 ///
 /// A large change is atomic for 4 KiB at best. Some such blocks, the *probes*, are therefore each a
-/// register of the [RegisterHistory]. A zeroing has a value of its own there, and zeroes that are read
-/// count as the value of the last one. That demands of a zeroing that has failed what a disk
+/// register of the [RegisterHistory]. A zeroing has a value of its own there, and zeroes that are
+/// read count as the value of the last one. That demands of a zeroing that has failed what a disk
 /// promises too: it does not take effect after a later write.
 ///
 /// Only the owner may change it; any thread may tell what it has read.

@@ -11,9 +11,9 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.DeviceContents;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -68,7 +68,8 @@ class DamagedNodesIT {
     try (var cluster = filled(1)) {
       restart(cluster, DATANODE); // moves the data from the log to its place
       var block = requireNonNull(contents.get("volume")).getFirst();
-      assertThat(FileCorruption.flipWithin(store(cluster).resolve("store.data"), block)).isPositive();
+      assertThat(FileCorruption.flipWithin(store(cluster).resolve("store.data"), block))
+          .isPositive();
 
       expectWhole(cluster);
 
@@ -157,7 +158,8 @@ class DamagedNodesIT {
       }
       assertThat(refusal).hasMessageContaining("'lumeo cluster token'");
       Files.move(node.certificates(), Files.createTempDirectory(directory, "old").resolve("files"));
-      var token = cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();
+      var token =
+          cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();
       cluster.nodes().start(JsonRecordMapper.with(node, "joinToken", token));
     }
     if (file.startsWith(raft) && !file.endsWith("in_use.lock")) {

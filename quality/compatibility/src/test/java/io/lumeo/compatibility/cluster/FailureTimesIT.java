@@ -5,18 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.cluster.FailureTimes.Step;
 import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -93,7 +93,8 @@ class FailureTimesIT {
     }
 
     for (int index = 0; index <= extent; index++) {
-      assertThat(DeviceContents.read(writer, index * EXTENT_BYTES, BLOCK_BYTES)).isEqualTo(block(index));
+      assertThat(DeviceContents.read(writer, index * EXTENT_BYTES, BLOCK_BYTES))
+          .isEqualTo(block(index));
     }
     try (var device = connect(full)) {
       assertThat(DeviceContents.crc32c(device)).isEqualTo(checksum);
@@ -140,7 +141,9 @@ class FailureTimesIT {
     writeToTheOpenExtent();
     times.note(Step.DATANODE_KILLED_WRITE, killed);
     awaitStep(
-        Step.DATANODE_KILLED_SUSPECTED, killed, () -> cluster.status().datanodeStats(victim).isEmpty());
+        Step.DATANODE_KILLED_SUSPECTED,
+        killed,
+        () -> cluster.status().datanodeStats(victim).isEmpty());
     awaitStep(Step.DATANODE_KILLED_DOWN, killed, () -> !datanode(victim).up());
     awaitStep(Step.DATANODE_KILLED_COPYING, killed, () -> hasCopiedFrom(pids));
     awaitStep(Step.DATANODE_KILLED_WHOLE, killed, () -> cluster.status().healing().degraded() == 0);
@@ -289,7 +292,8 @@ class FailureTimesIT {
 
   private void assertMarkedAsOld(String master) {
     var url = "http://%s/api/v1/cluster/status".formatted(cluster.endpoint(master));
-    assertThat(ExternalTool.named("curl").run("-fsS", "--noproxy", "*", url).expectSuccess().stdout())
+    assertThat(
+            ExternalTool.named("curl").run("-fsS", "--noproxy", "*", url).expectSuccess().stdout())
         .contains("\"stale\":true");
   }
 

@@ -5,15 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +81,8 @@ class FaultRoundsIT {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
-  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
+  void whatWasFlushedSurvivesAndNothingStaleIsRead(
+      @TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException, StorageSystemException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
@@ -150,7 +151,8 @@ class FaultRoundsIT {
     if (upgraded.containsAll(cluster.nodes())) {
       upgraded.clear();
     }
-    var byRole = new EnumMap<PeerIdentity.Role, RollingUpgrade.UpgradeStep>(PeerIdentity.Role.class);
+    var byRole =
+        new EnumMap<PeerIdentity.Role, RollingUpgrade.UpgradeStep>(PeerIdentity.Role.class);
     for (var step : planOf(upgrade)) {
       if (!upgraded.contains(step.node())) {
         byRole.put(step.role(), step);
@@ -230,7 +232,10 @@ class FaultRoundsIT {
   }
 
   private void end(
-      int round, ClusterFaultInjector.Remedy remedy, ClusterOnMachines cluster, RegisterClients clients)
+      int round,
+      ClusterFaultInjector.Remedy remedy,
+      ClusterOnMachines cluster,
+      RegisterClients clients)
       throws IOException {
     cluster.assertAllRun();
     history.fault("end of round " + round);
@@ -266,7 +271,8 @@ class FaultRoundsIT {
   private void createVolume(ClusterOnMachines cluster) {
     var options = new ClusterVolumeChange.Options(3, 1, false, null, false);
     long size = RegisterClients.EXTENTS * ExtentGeometry.STANDARD.extentBytes();
-    var create = submit(new ClusterVolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));
+    var create =
+        submit(new ClusterVolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));
     cluster.awaitThat(() -> cluster.admin().call(create));
   }
 

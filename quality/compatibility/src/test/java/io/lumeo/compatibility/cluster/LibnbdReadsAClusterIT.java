@@ -2,9 +2,9 @@ package io.lumeo.compatibility.cluster;
 
 import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.compatibility.pool.LibnbdReadsOurExportIT;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestRepetitions;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;

@@ -42,7 +42,8 @@ class LinearizabilityCheckerTest {
           an unanswered write that is late,   true,  w1:0-? w2:2-3 r2:4-5 r1:6-7
           """)
   void knownHistoriesAreJudgedRightly(String what, boolean linearizable, String operations) {
-    var history = Arrays.stream(operations.split(" ")).map(LinearizabilityCheckerTest::parse).toList();
+    var history =
+        Arrays.stream(operations.split(" ")).map(LinearizabilityCheckerTest::parse).toList();
     assertThat(LinearizabilityChecker.anomalies(history)).as(what).hasSize(linearizable ? 0 : 1);
   }
 

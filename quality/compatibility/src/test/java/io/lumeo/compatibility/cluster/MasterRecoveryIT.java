@@ -10,8 +10,8 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -44,7 +44,9 @@ class MasterRecoveryIT {
       write(cluster, "old", 0);
       MASTERS.forEach(cluster::stop);
       for (var master : MASTERS) {
-        ExternalTool.named("cp").run("-a", directory(master), directory.resolve(master)).expectSuccess();
+        ExternalTool.named("cp")
+            .run("-a", directory(master), directory.resolve(master))
+            .expectSuccess();
       }
       MASTERS.forEach(cluster::start);
       cluster.awaitReady();

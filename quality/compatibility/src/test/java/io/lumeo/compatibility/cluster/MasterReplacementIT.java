@@ -89,7 +89,9 @@ class MasterReplacementIT {
   }
 
   private static List<String> members(ServedCluster cluster) throws IOException {
-    return cluster.status().masters().members().stream().map(ReplicatedLog.RaftMember::node).toList();
+    return cluster.status().masters().members().stream()
+        .map(ReplicatedLog.RaftMember::node)
+        .toList();
   }
 
   /// Returns how many blocks it has written.

@@ -7,11 +7,11 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.rig.Launcher;
 import io.lumeo.testing.rig.PrivateMountNamespace;
 import java.io.IOException;
@@ -73,7 +73,9 @@ class MountedFilesIT {
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFileStore.open(admin)) {
       files.put("implied/by/a/file", InputStream.nullInputStream());
-      ExternalTool.named("cp").run("-r", cluster.credentials(), scratch.resolve("admin")).expectSuccess();
+      ExternalTool.named("cp")
+          .run("-r", cluster.credentials(), scratch.resolve("admin"))
+          .expectSuccess();
 
       work.accept(scratch);
 
@@ -84,7 +86,9 @@ class MountedFilesIT {
   }
 
   private static void run(List<String> as, String part, Path scratch) {
-    var words = new ArrayList<>(PrivateMountNamespace.with("--pid", "--fork", "--kill-child", "--mount-proc"));
+    var words =
+        new ArrayList<>(
+            PrivateMountNamespace.with("--pid", "--fork", "--kill-child", "--mount-proc"));
     words.addAll(as);
     ExternalTool.of(words)
         .within(TestTimeouts.LONG_JOB)

@@ -131,7 +131,11 @@ final class NamespaceMachines implements AutoCloseable {
     /// On a new loop device each time: another test's mount namespace may still hold the old one.
     private void mount() {
       loopDevice =
-          ExternalTool.named("losetup").run("--find", "--show", image()).expectSuccess().stdout().strip();
+          ExternalTool.named("losetup")
+              .run("--find", "--show", image())
+              .expectSuccess()
+              .stdout()
+              .strip();
       ExternalTool.named("mount")
           .run("--mkdir", "-o", "discard,noinit_itable", loopDevice, disk())
           .expectSuccess();

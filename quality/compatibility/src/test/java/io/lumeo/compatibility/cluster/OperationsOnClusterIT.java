@@ -12,12 +12,11 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.TmpfsTempDirFactory;
-import io.lumeo.tuning.ScratchLocation;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -165,7 +164,9 @@ class OperationsOnClusterIT extends OperationsSuite {
       var disk = role.disks().getFirst();
       var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
       cluster.stop(node.id());
-      cluster.start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
+      cluster.start(
+          JsonRecordMapper.with(
+              node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
       await().until(() -> ClusterAdmin.of(system).status().health() == HealthStatus.State.OK);
     }
 

@@ -9,8 +9,8 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.server.InProcessCli;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -59,7 +59,9 @@ final class ProcessCluster implements AutoCloseable {
   /// Makes one on a loopback address of its own, and returns when it is ready.
   static ProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
-    var shape = new LocalCluster.ClusterTopology(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    var shape =
+        new LocalCluster.ClusterTopology(
+            masters, datanodes, gateways, LocalCluster.randomLoopback());
     return start(LocalCluster.create(new ClusterAdminDirectory(directory), shape), _ -> List.of());
   }
 

@@ -12,10 +12,10 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.ExternalHttpService;
-import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -46,7 +46,8 @@ import tools.jackson.databind.json.JsonMapper;
 class PrometheusWatchesAClusterIT {
   private static final Path GIVEN = RepositoryPaths.path(Path.of("docs/prometheus"));
   private static final Path BOARDS = RepositoryPaths.path(Path.of("docs/grafana"));
-  private static final Path MANUAL = RepositoryPaths.path(Path.of("docs/how-to/cluster-monitoring.md"));
+  private static final Path MANUAL =
+      RepositoryPaths.path(Path.of("docs/how-to/cluster-monitoring.md"));
   private static final String RULES = "lumeofs.rules.yaml";
   private static final String PROMETHEUS = "lumeofs.prometheus.yaml";
   private static final String ALERTMANAGER = "lumeofs.alertmanager.yaml";
@@ -80,7 +81,9 @@ class PrometheusWatchesAClusterIT {
   @Test
   void theLintersAcceptTheFilesAndEachRuleFiresWhenItShould() throws IOException {
     var tests = GIVEN.resolve("lumeofs.rules.test.yaml");
-    ExternalTool.named("promtool").run("check", "config", GIVEN.resolve(PROMETHEUS)).expectSuccess();
+    ExternalTool.named("promtool")
+        .run("check", "config", GIVEN.resolve(PROMETHEUS))
+        .expectSuccess();
     ExternalTool.named("promtool").run("test", "rules", tests).expectSuccess();
     ExternalTool.named("amtool").run("check-config", GIVEN.resolve(ALERTMANAGER)).expectSuccess();
 
@@ -160,7 +163,9 @@ class PrometheusWatchesAClusterIT {
 
   private JsonNode ask(String query) {
     return JsonMapper.shared()
-        .readTree(prometheus.await("/api/v1/query?query=" + ExternalHttpService.encoded(query), _ -> true));
+        .readTree(
+            prometheus.await(
+                "/api/v1/query?query=" + ExternalHttpService.encoded(query), _ -> true));
   }
 
   /// Starts one, and returns its port.
@@ -206,7 +211,8 @@ class PrometheusWatchesAClusterIT {
         given(PROMETHEUS)
             .replace("15s", "1s")
             .replace("localhost:9093", alertmanager.address().getAuthority());
-    for (var role : List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY)) {
+    for (var role :
+        List.of(PeerIdentity.Role.MASTER, PeerIdentity.Role.DATANODE, PeerIdentity.Role.GATEWAY)) {
       var targets =
           cluster.layout().nodes().stream()
               .filter(node -> node.peer().role() == role)

@@ -24,8 +24,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /// NBD clients that read and write the blocks of one volume through all its gateways at once, and
-/// record a [RegisterHistory]. Each keeps to its gateway and connects again and again, so a gateway that
-/// has been replaced is still asked, and one that waits takes over as soon as it may.
+/// record a [RegisterHistory]. Each keeps to its gateway and connects again and again, so a gateway
+/// that has been replaced is still asked, and one that waits takes over as soon as it may.
 ///
 /// A write that was not flushed may be lost, so what the history calls a write is a durable one.
 /// *Shared* blocks are written by all with FUA. Each other block has one owner, who writes several
@@ -68,12 +68,14 @@ final class RegisterClients implements AutoCloseable {
   private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
   private volatile boolean stopping;
 
-  RegisterClients(RegisterHistory history, String volume, List<SocketAddress> gateways, Random random) {
+  RegisterClients(
+      RegisterHistory history, String volume, List<SocketAddress> gateways, Random random) {
     this.history = history;
     this.volume = volume;
     this.ranges =
         IntStream.range(0, gateways.size())
-            .mapToObj(at -> new CrossExtentRange(history, SMALL_BLOCKS + at * CrossExtentRange.PROBES, at + 1))
+            .mapToObj(at ->
+                new CrossExtentRange(history, SMALL_BLOCKS + at * CrossExtentRange.PROBES, at + 1))
             .toList();
     for (int number = 0; number < gateways.size(); number++) {
       var gateway = gateways.get(number);

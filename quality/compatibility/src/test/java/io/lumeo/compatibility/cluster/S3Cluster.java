@@ -4,8 +4,8 @@ import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.InProcessCli;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,7 +89,8 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
   /// Where something is that only nightly tests need; it is fetched at the first time.
   public static Path fetched(String what) {
     var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
-    return Path.of(ExternalTool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
+    return Path.of(
+        ExternalTool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
   }
 
   /// A program that has a key in its environment.

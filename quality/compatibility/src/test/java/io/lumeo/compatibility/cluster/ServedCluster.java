@@ -25,7 +25,8 @@ final class ServedCluster extends ClusterVolumes {
     return in(directory, masters, REPLICAS, RequestInterceptor.NONE);
   }
 
-  static ServedCluster in(Path directory, int masters, int datanodes, RequestInterceptor interceptor)
+  static ServedCluster in(
+      Path directory, int masters, int datanodes, RequestInterceptor interceptor)
       throws IOException {
     return new ServedCluster(
         InProcessCluster.start(layOut(directory, masters, datanodes), interceptor));

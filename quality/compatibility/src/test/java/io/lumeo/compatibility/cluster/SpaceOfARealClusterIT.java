@@ -3,17 +3,17 @@ package io.lumeo.compatibility.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.testing.TmpfsTempDirFactory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SpaceAccountingExample;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -61,7 +61,9 @@ class SpaceOfARealClusterIT {
       cluster = ServedCluster.in(directory, 1, 2, this::withholding);
       var nodes = cluster.nodes();
       nodes.stop("master-1");
-      nodes.start(JsonRecordMapper.with(nodes.layout().node("master-1"), "timings", SpaceAccountingExample.TIMINGS));
+      nodes.start(
+          JsonRecordMapper.with(
+              nodes.layout().node("master-1"), "timings", SpaceAccountingExample.TIMINGS));
       nodes.awaitReady();
     }
 
@@ -76,7 +78,9 @@ class SpaceOfARealClusterIT {
       return (from, request) -> {
         if (request instanceof DatanodeRequest.SetProvisioning provision) {
           withheld.merge(
-              node, provision, (old, next) -> next.commandIndex() < old.commandIndex() ? old : next);
+              node,
+              provision,
+              (old, next) -> next.commandIndex() < old.commandIndex() ? old : next);
           return ClusterException.<Ack>failure(ClusterException.Code.BUSY, "withheld by the test");
         }
         return service.handle(from, request);

@@ -24,6 +24,9 @@ final class TestUpgradeRunner {
     return ClusterAdmin.of(system)
         .upgrade(
             new RollingUpgrade.Settings(
-                restart, TestTimeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+                restart,
+                TestTimeouts.HANG,
+                progress -> LOG.log(Level.INFO, progress),
+                () -> false));
   }
 }

@@ -8,10 +8,10 @@ import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.compatibility.AcceleratedClock;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.compatibility.RecordingWebhook;
-import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.MetricsPoll;
-import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +70,9 @@ class AgentOnLvmIT {
     prepare();
     Files.writeString(directory.resolve("lumeo.yaml"), configuration());
     rememberTheLastDays();
-    shell = new HostShell(guest.rig, directory, new AcceleratedClock(SPEED), AgentMonitoring.factory("test"));
+    shell =
+        new HostShell(
+            guest.rig, directory, new AcceleratedClock(SPEED), AgentMonitoring.factory("test"));
     shell.run("lumeo pool create --data-size 256MiB --dir " + elsewhere(), "another pool");
     agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
   }
@@ -458,8 +460,7 @@ class AgentOnLvmIT {
       agent.join();
       assertThat(shell.run("lumeo snapshot list --dir " + elsewhere(), "copies"))
           .contains("home-often-");
-      assertThat(shell.run("lumeo audit verify", "the record"))
-          .contains("are intact");
+      assertThat(shell.run("lumeo audit verify", "the record")).contains("are intact");
     }
   }
 }

@@ -6,9 +6,9 @@ import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.pool.KernelPool;
 import io.lumeo.compatibility.pool.OpenPool;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -92,7 +92,8 @@ class BatchesOfSnapshotsIT {
     long ticks = pool.status().snapshotTime();
     var batch = new ArrayList<ThinPool.SnapshotPair>();
     for (int id = 2; id < SNAPSHOTS + 2; id++) {
-      batch.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2 == 0 ? ORIGIN : OTHER)));
+      batch.add(
+          new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2 == 0 ? ORIGIN : OTHER)));
     }
     pool.createSnapshots(batch);
     assertThat(pool.status().snapshotTime()).isEqualTo(ticks + 1);

@@ -4,8 +4,8 @@ import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
 import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspector;
@@ -15,8 +15,8 @@ import io.lumeo.storage.content.InspectionReport;
 import io.lumeo.storage.content.InspectionReport.CheckOutcome;
 import io.lumeo.storage.content.InspectionReport.Verdict;
 import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -53,7 +53,8 @@ class DiskInspectionIT {
                 .as("no file holds a namespace, also where this kernel would allow it")
                 .noneMatch(word -> word.equals("nsenter") || word.startsWith("--mount="));
             words.addAll(command.arguments());
-            return LocalCommandRunner.direct().run(HostCommand.of(words).withTimeout(command.timeout()));
+            return LocalCommandRunner.direct()
+                .run(HostCommand.of(words).withTimeout(command.timeout()));
           });
       var out = Files.createTempDirectory(directory, "out");
       PartitionedDisk.expect(inspect(container, image, out), out);
@@ -111,12 +112,14 @@ class DiskInspectionIT {
     ExternalTool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
     var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
-        new DeviceInspector(new HostCommandRunner(LocalCommandRunner.direct()), directory.resolve("look"))
+        new DeviceInspector(
+                new HostCommandRunner(LocalCommandRunner.direct()), directory.resolve("look"))
             .inspect(directory.resolve("d").toString(), true, request, ProgressMonitor.none());
     assertThat(found.checks()).singleElement().asString().contains(verdict.name(), detail);
   }
 
-  private InspectionReport inspect(CommandRunner commands, Path image, Path out) throws StorageSystemException {
+  private InspectionReport inspect(CommandRunner commands, Path image, Path out)
+      throws StorageSystemException {
     return new DeviceInspector(new HostCommandRunner(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }

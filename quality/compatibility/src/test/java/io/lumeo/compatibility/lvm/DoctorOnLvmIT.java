@@ -3,15 +3,15 @@ package io.lumeo.compatibility.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.Alert;
+import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
-import io.lumeo.alerts.AlertEvaluator;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.lvm.LvmDriverConfig;
@@ -19,11 +19,11 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.reports.doctor.HealthCheckFormatter;
+import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.health.ChangeRemedyConverter;
+import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -124,14 +124,17 @@ class DoctorOnLvmIT {
   }
 
   @Test
-  void everyFaultIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageSystemException {
+  void everyFaultIsFoundAndEveryAdvisedCommandIsAccepted()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
-      var system = LvmGuest.system(unchanged, directory, LvmDriverConfig.defaults().reservePercent());
+      var system =
+          LvmGuest.system(unchanged, directory, LvmDriverConfig.defaults().reservePercent());
       var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
       var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
-      var findings = HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults()).problems();
+      var findings =
+          HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults()).problems();
       var now = diagnosis.inventory().takenAt();
       var alerts =
           AlertEvaluator.evaluate(
@@ -160,8 +163,9 @@ class DoctorOnLvmIT {
       var all = new ArrayList<>(findings);
       all.addAll(withOtherSettings(guest));
       assertThat(ProblemCode.alerts())
-          .filteredOn(
-              code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || BuiltInAlertRules.of(code).isChecked())
+          .filteredOn(code ->
+              code.compareTo(ProblemCode.TOOL_WARNING) <= 0
+                  || BuiltInAlertRules.of(code).isChecked())
           .filteredOn(code ->
               !EnumSet.range(ProblemCode.NO_QUORUM, ProblemCode.VOLUME_UNUSED).contains(code))
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
@@ -171,8 +175,8 @@ class DoctorOnLvmIT {
           .filteredOn(finding ->
               finding.code() == ProblemCode.TOOL_WARNING && finding.severity() != Severity.INFO)
           .as("all else that LVM warns of is understood")
-          .allMatch(
-              finding -> HealthCheckFormatter.headline(finding).contains("segment type does not match"));
+          .allMatch(finding ->
+              HealthCheckFormatter.headline(finding).contains("segment type does not match"));
     }
   }
 
@@ -229,7 +233,9 @@ class DoctorOnLvmIT {
     isRefused(advice(findings, ProblemCode.BACKUP_OUTDATED, "copied"), "same physical volume");
     // The orphaned device looks free.
     isRefused(advice(findings, ProblemCode.GROUP_FULL, "tight"), "Attach a blank disk");
-    assertThat(find(findings, ProblemCode.VOLUME_FAILED, "worn/origin").map(HealthCheckFormatter::headline))
+    assertThat(
+            find(findings, ProblemCode.VOLUME_FAILED, "worn/origin")
+                .map(HealthCheckFormatter::headline))
         .contains("the merge into worn/origin has failed");
     assertThat(find(findings, ProblemCode.SNAPSHOT_INVALID, "worn/snap")).isEmpty();
     assertThat(alerts)

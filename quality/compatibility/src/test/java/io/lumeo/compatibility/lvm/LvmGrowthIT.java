@@ -28,7 +28,8 @@ class LvmGrowthIT {
   @TempDir Path directory;
 
   @Test
-  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo() throws IOException, StorageSystemException {
+  void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1600, 300, 300, 300)) {
       guest.rig.loadRaid();
       guest.shell(
@@ -57,7 +58,8 @@ class LvmGrowthIT {
       for (var name : all) {
         long size = (guest.mib(name) + 61) * MIB;
         var plan =
-            guest.system.plan(new Change.ExtendVolume(guest.uuid(name), size, FileSystemResize.GROW));
+            guest.system.plan(
+                new Change.ExtendVolume(guest.uuid(name), size, FileSystemResize.GROW));
         var grown = guest.system.apply(plan, ProgressMonitor.none());
         assertThat(grown.result()).isEqualTo(Result.DONE);
         assertThat(guest.mib(name)).isEqualTo(size / MIB + 3); // whole extents
@@ -98,7 +100,8 @@ class LvmGrowthIT {
                   "vg: 32 extents (128 MiB) less free than before"));
 
   /// A mount point that a shell would take for orders, quotes, blanks and lines of its own.
-  private static void growsWhereverItIsMounted(LvmGuest guest, String name) throws StorageSystemException {
+  private static void growsWhereverItIsMounted(LvmGuest guest, String name)
+      throws StorageSystemException {
     var point = "/mnt/it's \"$(touch pwned)\" `touch pwned` \\ \t\nb;touch pwned";
     guest.shell("umount /mnt/%s", name);
     guest.rig.run("mkdir", "-p", point).expectSuccess();
@@ -106,14 +109,16 @@ class LvmGrowthIT {
     var volume = guest.volume(name);
     assertThat(volume.fileSystem().mountPoint()).isEqualTo(point);
     var grow =
-        new Change.ExtendVolume(volume.uuid(), volume.sizeBytes() + 32 * MIB, FileSystemResize.GROW);
+        new Change.ExtendVolume(
+            volume.uuid(), volume.sizeBytes() + 32 * MIB, FileSystemResize.GROW);
     assertThat(guest.apply(grow).result()).isEqualTo(Result.DONE);
     assertThat(guest.apply(new Change.Trim(volume.uuid())).result()).isEqualTo(Result.DONE);
     guest.shell("test ! -e pwned; test ! -e /pwned");
   }
 
   @Test
-  void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused() throws IOException, StorageSystemException {
+  void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
@@ -145,7 +150,8 @@ class LvmGrowthIT {
       guest.shell("lvchange -an vg/origin");
       for (var name : List.of("blank", "swap", "origin")) {
         var extended =
-            guest.apply(new Change.ExtendVolume(guest.uuid(name), 80 * MIB, FileSystemResize.LEAVE));
+            guest.apply(
+                new Change.ExtendVolume(guest.uuid(name), 80 * MIB, FileSystemResize.LEAVE));
         assertThat(extended.result()).as(name).isEqualTo(Result.DONE);
         assertThat(guest.mib(name)).isEqualTo(80);
       }
@@ -157,7 +163,8 @@ class LvmGrowthIT {
 
   private static void refused(LvmGuest guest, String name, long mib, String why) {
     assertThatThrownBy(() ->
-            guest.apply(new Change.ExtendVolume(guest.uuid(name), mib * MIB, FileSystemResize.GROW)))
+            guest.apply(
+                new Change.ExtendVolume(guest.uuid(name), mib * MIB, FileSystemResize.GROW)))
         .isInstanceOf(Refused.class)
         .hasMessageContaining(why);
   }

@@ -8,8 +8,8 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.lvm.LvmSystem;
-import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.reports.doctor.HealthCheckReport;
+import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -57,7 +57,8 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// A guest that is looked after with other programs than its own.
-  static LvmGuest boot(Path directory, Function<UserModeLinuxGuest, CommandRunner> commands, long... diskMib)
+  static LvmGuest boot(
+      Path directory, Function<UserModeLinuxGuest, CommandRunner> commands, long... diskMib)
       throws IOException {
     return boot(directory, UserModeLinuxGuest::boot, commands, diskMib);
   }
@@ -109,7 +110,8 @@ public final class LvmGuest implements AutoCloseable {
         "guest",
         commands,
         directory.resolve("state"),
-        new LvmDriverConfig(reservePercent, backups(directory), 50, 30, Path.of("/run/lumeo/inspect")),
+        new LvmDriverConfig(
+            reservePercent, backups(directory), 50, 30, Path.of("/run/lumeo/inspect")),
         InstantSource.system(),
         new Random());
   }

@@ -86,7 +86,8 @@ class LvmInspectionIT {
       var mounts = guest.output("wc -l < /proc/mounts");
       for (var name : ALL) {
         var out = Files.createDirectory(directory.resolve(name));
-        var found = guest.system.inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
+        var found =
+            guest.system.inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
         assertThat(found.checks().stream().filter(finding -> !finding.passed()))
             .as(name + ": " + found)
             .extracting(CheckOutcome::check)

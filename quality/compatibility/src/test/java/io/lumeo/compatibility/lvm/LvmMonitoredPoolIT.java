@@ -54,7 +54,8 @@ class LvmMonitoredPoolIT {
   }
 
   @Test
-  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice() throws IOException, StorageSystemException {
+  void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 8M -V 100M -n data vg/pool");
       guest.mountNew("ext4", "data");

@@ -8,8 +8,8 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.Change.FileSystemResize;
+import io.lumeo.storage.plan.Change.StoreSize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.testing.rig.LvmTools;
 import java.nio.file.Path;
@@ -115,9 +115,7 @@ class LvmOfDebian13IT {
     make(new Change.SetDiscards(guest.uuid("pool"), "nopassdown"));
     make(new Change.SetErrorIfNoSpace(guest.uuid("pool"), true));
     assertThat(guest.output("lvs --noheadings -o discards vg/pool")).isEqualTo("nopassdown");
-    make(
-        new Change.SetAutoExtend(
-            guest.uuid("pool"), new AutoExtendRule(80, 20, true, 600 * MIB)));
+    make(new Change.SetAutoExtend(guest.uuid("pool"), new AutoExtendRule(80, 20, true, 600 * MIB)));
     assertThat(guest.output("lvs --noheadings -o lv_profile,seg_monitor vg/pool").strip())
         .matches("lumeo-80-20 +monitored");
   }

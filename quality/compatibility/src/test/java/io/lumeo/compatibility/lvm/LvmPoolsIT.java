@@ -111,7 +111,8 @@ class LvmPoolsIT {
 
   /// Whoever writes to a pool that queues when it is full waits until it is extended, and sees no
   /// error.
-  private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest) throws StorageSystemException {
+  private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest)
+      throws StorageSystemException {
     guest.shell(
         """
         lvchange --errorwhenfull n vg/pool

@@ -5,13 +5,13 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.Volume;
@@ -30,7 +30,8 @@ class LvmRollbackIT {
   @TempDir Path directory;
 
   @Test
-  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins() throws IOException, StorageSystemException {
+  void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 200)) {
       guest.shell("lvcreate -q -T -L 64M -V 8M -n data vg/pool; lvchange --addtag mine vg/data");
       var data = guest.uuid("data");
@@ -76,7 +77,8 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure() throws IOException, StorageSystemException {
+  void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 200, 40)) {
       guest.shell(
           """
@@ -128,7 +130,8 @@ class LvmRollbackIT {
   }
 
   @Test
-  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException, StorageSystemException {
+  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.shell(
           """
@@ -159,7 +162,8 @@ class LvmRollbackIT {
         var request =
             new SnapshotCopyRequest(
                 guest.uuid(name), guest.uuid("rescue"), name + "-copy", none(), "rescue");
-        assertThat(copier.copy(request, ProgressMonitor.none()).transferredBytes()).isEqualTo(64 << 10);
+        assertThat(copier.copy(request, ProgressMonitor.none()).transferredBytes())
+            .isEqualTo(64 << 10);
         guest.shell(
             "lvchange -ay -K vg/%1$s vg/%1$s-copy; cmp /dev/vg/%1$s /dev/vg/%1$s-copy", name);
       }

@@ -32,7 +32,8 @@ class LvmSnapshotsIT {
   @TempDir Path directory;
 
   @Test
-  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged() throws IOException, StorageSystemException {
+  void classicSnapshotsAreSizedExtendedOverflowAndAreMerged()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1800)) {
       guest.shell(
           """
@@ -104,7 +105,8 @@ class LvmSnapshotsIT {
     }
   }
 
-  private static void expectDelayed(LvmGuest guest, Change.RollBack change) throws StorageSystemException {
+  private static void expectDelayed(LvmGuest guest, Change.RollBack change)
+      throws StorageSystemException {
     var rolled = guest.apply(change);
     assertThat(rolled.result()).isEqualTo(Result.DELAYED);
     assertThat(rolled.pending()).hasSize(1);
@@ -282,7 +284,8 @@ class LvmSnapshotsIT {
   }
 
   @Test
-  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageSystemException {
+  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume()
+      throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300)) {
       guest.rig.loadEncryption();
       guest.rig.loadLoop();

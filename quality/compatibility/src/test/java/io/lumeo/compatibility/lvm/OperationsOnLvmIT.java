@@ -2,13 +2,13 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.compatibility.OperationsSuite;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.util.List;
@@ -140,7 +140,8 @@ class OperationsOnLvmIT extends OperationsSuite {
     }
 
     @Override
-    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+    public CommandResult run(HostCommand command)
+        throws HostCommandException, InterruptedException {
       if (command.arguments().contains("lvrename")) {
         throw new Died();
       }

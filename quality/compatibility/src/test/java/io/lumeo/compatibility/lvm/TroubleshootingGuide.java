@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// `docs/how-to/troubleshooting.md`: its sections by heading, each with what the doctor says of the failure and
-/// the commands of its `bash` blocks, with what they print where an `output` block follows.
+/// `docs/how-to/troubleshooting.md`: its sections by heading, each with what the doctor says of the
+/// failure and the commands of its `bash` blocks, with what they print where an `output` block
+/// follows.
 record TroubleshootingGuide(Map<String, Section> sections) {
   private static final Pattern DOCTOR = Pattern.compile("Doctor: `([a-z-]+)`.*");
 
@@ -62,12 +63,15 @@ record TroubleshootingGuide(Map<String, Section> sections) {
       String language, List<String> block, List<ExecutableDocPage.Step> steps, int line) {
     switch (language) {
       case "bash" ->
-          steps.add(new ExecutableDocPage.Step(line - block.size(), String.join("\n", block), List.of()));
+          steps.add(
+              new ExecutableDocPage.Step(line - block.size(), String.join("\n", block), List.of()));
       case "output" -> {
         var step = steps.removeLast();
         steps.add(
             new ExecutableDocPage.Step(
-                step.line(), step.commands(), block.stream().map(TroubleshootingGuide::oneSpace).toList()));
+                step.line(),
+                step.commands(),
+                block.stream().map(TroubleshootingGuide::oneSpace).toList()));
       }
       default -> {}
     }

@@ -86,8 +86,12 @@ class TroubleshootingGuideIT {
                   """);
             },
             TroubleshootingGuideIT::poolWrites));
-    failures.put("A pool needs a check", new Failure(this::markForCheck, TroubleshootingGuideIT::poolWrites));
-    failures.put("A pool's metadata is damaged", new Failure(this::damage, TroubleshootingGuideIT::poolWrites));
+    failures.put(
+        "A pool needs a check",
+        new Failure(this::markForCheck, TroubleshootingGuideIT::poolWrites));
+    failures.put(
+        "A pool's metadata is damaged",
+        new Failure(this::damage, TroubleshootingGuideIT::poolWrites));
     failures.put(
         "The group is out of space",
         new Failure(
@@ -215,9 +219,12 @@ class TroubleshootingGuideIT {
   private static void run(LvmGuest guest, ExecutableDocPage.Step step) {
     var result = guest.rig.shell(inGuest(guest, step.commands()));
     assertThat(result.exit())
-        .as("docs/how-to/troubleshooting.md:%d%n%s%n%s", step.line(), result.stdout(), result.stderr())
+        .as(
+            "docs/how-to/troubleshooting.md:%d%n%s%n%s",
+            step.line(), result.stdout(), result.stderr())
         .isZero();
-    var printed = result.stdout().lines().map(TroubleshootingGuide::oneSpace).collect(joining("\n"));
+    var printed =
+        result.stdout().lines().map(TroubleshootingGuide::oneSpace).collect(joining("\n"));
     var expected =
         new ExecutableDocPage.Step(
             step.line(),

@@ -10,8 +10,8 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.tuning.BenchmarkLimits;
 import io.lumeo.tuning.ScratchLocation;
-import io.lumeo.tuning.TuningReport;
 import io.lumeo.tuning.StorageTuner;
+import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,7 +74,8 @@ class TuningIT {
         (tuner, rig) -> {
           rig.loadRaid();
           return tuner.layout(
-              new ScratchLocation.EmptyDevices(List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
+              new ScratchLocation.EmptyDevices(
+                  List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
               EFFORT);
         };
     assertThat(study(onOwnDevices, "layout", TuningTables::layouts).results())
@@ -83,11 +84,13 @@ class TuningIT {
   }
 
   private interface Measurement {
-    TuningReport take(StorageTuner tuner, UserModeLinuxGuest rig) throws IOException, StorageSystemException;
+    TuningReport take(StorageTuner tuner, UserModeLinuxGuest rig)
+        throws IOException, StorageSystemException;
   }
 
   /// Runs a study, which must keep its results and leave the host as it was.
-  private TuningReport study(Measurement measurement, String name, Function<TuningReport, String> table)
+  private TuningReport study(
+      Measurement measurement, String name, Function<TuningReport, String> table)
       throws IOException, StorageSystemException {
     int scale = REWRITE ? 2 : 1;
     try (var guest = LvmGuest.boot(directory, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
@@ -96,7 +99,11 @@ class TuningIT {
       var baseline = TuningResultStore.open(database);
       var tuner =
           new StorageTuner(
-              guest.rig.commands(), baseline, InstantSource.system(), _ -> true, ProgressMonitor.none());
+              guest.rig.commands(),
+              baseline,
+              InstantSource.system(),
+              _ -> true,
+              ProgressMonitor.none());
 
       var study = measurement.take(tuner, guest.rig);
 

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The figures of `docs/how-to/tuning.md`: each as a multiple of the first of its column, since the rig's
-/// own speed says nothing.
+/// The figures of `docs/how-to/tuning.md`: each as a multiple of the first of its column, since the
+/// rig's own speed says nothing.
 final class TuningTables {
   private static final Path PAGE = Path.of("docs/how-to/tuning.md");
 

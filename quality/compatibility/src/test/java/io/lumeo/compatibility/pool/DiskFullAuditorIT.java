@@ -56,7 +56,8 @@ class DiskFullAuditorIT {
                 .run("pool", "create", "--dir", pool, "--data-size", "1G")
                 .expectExit(OUT_OF_SPACE)
                 .stderr())
-        .startsWith("lumeo: not enough space for 16 MiB of metadata at " + pool.resolve("pool.meta"))
+        .startsWith(
+            "lumeo: not enough space for 16 MiB of metadata at " + pool.resolve("pool.meta"))
         .contains(" free; choose another location or a smaller --meta-size")
         .hasLineCount(1);
     assertThat(pool).doesNotExist();

@@ -161,13 +161,15 @@ class FileDeviceOnRealDevicesIT {
             .hasMessageStartingWith("backing is in use by this process");
         assertThatThrownBy(() -> lock(Path.of(second)))
             .isInstanceOf(StorageException.Busy.class)
-            .hasMessageStartingWith(second + " is backed by a locked file: backing is in use by this process");
+            .hasMessageStartingWith(
+                second + " is backed by a locked file: backing is in use by this process");
       }
       try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         file.lockExclusively();
         assertThatThrownBy(() -> lock(Path.of(loop)))
             .isInstanceOf(StorageException.Busy.class)
-            .hasMessageStartingWith(loop + " is backed by a locked file: backing is in use by this process");
+            .hasMessageStartingWith(
+                loop + " is backed by a locked file: backing is in use by this process");
       }
       lock(Path.of(loop));
     } finally {

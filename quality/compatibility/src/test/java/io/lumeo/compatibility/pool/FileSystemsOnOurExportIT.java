@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.HostMounts;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -81,7 +81,9 @@ public class FileSystemsOnOurExportIT {
 
       mounted = mounts.mount(device, "defaults");
       expectSame(content, mounted);
-      ExternalTool.named("rm").run("-r", mounted.resolve("d1"), mounted.resolve("d2")).expectSuccess();
+      ExternalTool.named("rm")
+          .run("-r", mounted.resolve("d1"), mounted.resolve("d2"))
+          .expectSuccess();
       ExternalTool.named("sync").run("-f", mounted).expectSuccess();
       long mappedBefore = served.mappedBytes("vol0");
       trimUntilLessThan(mappedBefore, mounted);
@@ -102,7 +104,9 @@ public class FileSystemsOnOurExportIT {
     try (var mounts = new HostMounts(directory)) {
       String device = mounts.attach(served.uri("vol0"));
       run(kind.make, device);
-      ExternalTool.named("cp").run("-r", content + "/.", mounts.mount(device, "defaults")).expectSuccess();
+      ExternalTool.named("cp")
+          .run("-r", content + "/.", mounts.mount(device, "defaults"))
+          .expectSuccess();
       mounts.undoLast();
       ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
       served.createSnapshot("snap", "vol0");

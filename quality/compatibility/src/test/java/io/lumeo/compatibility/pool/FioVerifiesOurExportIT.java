@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.compatibility.ServedVolumes;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

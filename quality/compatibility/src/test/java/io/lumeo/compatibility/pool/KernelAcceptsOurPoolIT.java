@@ -10,13 +10,13 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.ThinTools;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.thin.DiscardMode;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.MetadataRecovery;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
@@ -56,7 +56,8 @@ class KernelAcceptsOurPoolIT {
 
     ThinId volume;
     ThinId snapshot;
-    var format = new ThinVolumeManager.FormatOptions(BLOCK, 512 * MIB, 8 * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(BLOCK, 512 * MIB, 8 * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(files, format)) {
       volume = volumes.createVolume("data", size, Set.of(), null, null).id();
       try (var device = volumes.open("data")) {
@@ -203,7 +204,9 @@ class KernelAcceptsOurPoolIT {
     FileDevice.create(files.metadata(), 64 * MIB).close();
     FileDevice.create(files.data(), 20_971_522L * 512).close();
     try (var volumes =
-        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(BLOCK, 20_971_522L * 512, 64 * MIB, options))) {
+        ThinVolumeManager.create(
+            files,
+            new ThinVolumeManager.FormatOptions(BLOCK, 20_971_522L * 512, 64 * MIB, options))) {
       volumes.message("create_thin 0");
       volumes.message("create_snap 1 0");
       return volumes.statusLine();
@@ -258,7 +261,8 @@ class KernelAcceptsOurPoolIT {
     }
     ThinTools.expectClean(metadata);
 
-    var payload = Files.write(directory.resolve("payload"), DeviceContents.random(new Random(6), 4096));
+    var payload =
+        Files.write(directory.resolve("payload"), DeviceContents.random(new Random(6), 4096));
     Map<Integer, String> theirs = new TreeMap<>();
     try (var kernel = KernelPool.activate(metadata, data, BLOCK)) {
       kernel.open(0, size);

@@ -163,7 +163,8 @@ class MountIT {
         .isEqualTo("lumeo: 'v' has no file system; create one with --fs ext4 or --fs xfs\n");
     lumeo.run("snapshot", "create", "v", "s").expectSuccess();
     assertThat(lumeo.run("volume", "mount", "s", mountPoint).expectExit(13).stderr())
-        .isEqualTo("lumeo: 's' has no file system and is read-only; create one on a writable volume\n");
+        .isEqualTo(
+            "lumeo: 's' has no file system and is read-only; create one on a writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
     assertThat(served.resolve("mounts")).doesNotExist();

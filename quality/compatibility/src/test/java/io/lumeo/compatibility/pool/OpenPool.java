@@ -2,11 +2,11 @@ package io.lumeo.compatibility.pool;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
-import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -3,12 +3,12 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.OperationsSuite;
-import io.lumeo.pools.PoolHandle;
-import io.lumeo.pools.PoolConnector;
-import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.pools.ExportController;
-import io.lumeo.storage.StorageSystemException;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -34,7 +34,8 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
 
   @Override
   public Fixture open(Path directory) throws Exception {
-    var format = new ThinVolumeManager.FormatOptions(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
+    var format =
+        new ThinVolumeManager.FormatOptions(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
     var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
     for (var name : List.of("busy", "quiet", "foreign")) {
       volumes.createVolume(name, 64 * MIB, Set.of(), null, null);
@@ -47,7 +48,8 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
-  private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer) implements Fixture {
+  private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer)
+      implements Fixture {
     @Override
     public StorageSystem system() {
       return system(() -> new PoolHandle(volumes, ExportController.NONE).nonClosingView());
@@ -58,7 +60,8 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
       return system(() ->
           new PoolHandle(volumes, ExportController.NONE) {
             @Override
-            public void relabel(io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags) {
+            public void relabel(
+                io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags) {
               throw new Died();
             }
 

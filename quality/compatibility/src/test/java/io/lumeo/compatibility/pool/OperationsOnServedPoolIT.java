@@ -10,8 +10,8 @@ import io.lumeo.compatibility.lvm.PartitionedDisk;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.service.client.DirectoryPoolSystem;
 import io.lumeo.service.local.NbdVolumeInspector;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
@@ -72,7 +72,8 @@ class OperationsOnServedPoolIT extends OperationsSuite {
         system.inspect(PartitionedDisk.request(snapshot, out), ProgressMonitor.none()), out);
   }
 
-  private record Served(Path dir, LumeoUpProcess lumeo, Path points, Writer writer) implements Fixture {
+  private record Served(Path dir, LumeoUpProcess lumeo, Path points, Writer writer)
+      implements Fixture {
     @Override
     public StorageSystem system() {
       return new DirectoryPoolSystem(

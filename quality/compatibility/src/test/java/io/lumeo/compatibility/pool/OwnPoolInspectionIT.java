@@ -49,7 +49,8 @@ class OwnPoolInspectionIT {
   }
 
   /// The file system is not frozen, so only its log knows of the file.
-  private void takeSnapshotWithDirtyLog(LumeoUpProcess lumeo, String fileSystem) throws IOException {
+  private void takeSnapshotWithDirtyLog(LumeoUpProcess lumeo, String fileSystem)
+      throws IOException {
     var mountPoint = Files.createDirectory(scratch.resolve("mnt"));
     run("volume", "create", "v", "512M");
     lumeo.mount("v", mountPoint, "--fs", fileSystem);
@@ -61,7 +62,8 @@ class OwnPoolInspectionIT {
   private void fill() {
     run("volume", "create", "filler", "1G");
     var address = "nbd+unix:///filler?socket=" + pool.resolve("nbd.sock");
-    var written = ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write -P 1 0 128M", address);
+    var written =
+        ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write -P 1 0 128M", address);
     assertThat(written.stdout() + written.stderr()).contains("No space left");
   }
 

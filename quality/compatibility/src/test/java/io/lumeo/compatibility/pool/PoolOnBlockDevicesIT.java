@@ -104,9 +104,11 @@ class PoolOnBlockDevicesIT {
   void itGrowsNoFurtherThanItsDevices() throws IOException {
     lumeo("pool", "create").expectSuccess();
     assertThat(lumeo("pool", "extend", "--data-size", "128M").expectExit(13).stderr())
-        .contains("is a block device of 67108864 bytes; first extend it with the tool that created it");
+        .contains(
+            "is a block device of 67108864 bytes; first extend it with the tool that created it");
     assertThat(lumeo("pool", "extend", "--meta-size", "32M").expectExit(13).stderr())
-        .contains("is a block device of 16777216 bytes; first extend it with the tool that created it");
+        .contains(
+            "is a block device of 16777216 bytes; first extend it with the tool that created it");
     lumeo("pool", "check").expectSuccess();
     ThinTools.expectClean(metadata.device());
     assertThat(lumeo("pool", "status").expectSuccess().stdout()).contains("/4096 0/1024 - rw ");

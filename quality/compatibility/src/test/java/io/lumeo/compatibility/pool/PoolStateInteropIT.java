@@ -9,15 +9,15 @@ import io.lumeo.block.StorageException;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.DiskFault;
-import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.ThinPool;
+import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -178,7 +178,8 @@ class PoolStateInteropIT {
     // The kernel may have taken a data block for a write that it then could not map.
     var leak = ThinVolumeManager.check(left, PoolProgressMonitor.NONE).problems();
     assertThat(leak.isEmpty()).isEqualTo(ThinTools.check(metadata).exit() == 0);
-    assertThat(leak).allMatch(problem -> problem.contains("0 references but a reference count of 1"));
+    assertThat(leak)
+        .allMatch(problem -> problem.contains("0 references but a reference count of 1"));
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {
       assertThat(DeviceContents.sha256(device)).isEqualTo(theirs);
@@ -266,7 +267,8 @@ class PoolStateInteropIT {
     long originBytes = 10 * MIB + 40 * 1024;
     var origin = directory.resolve("origin");
     Files.write(origin, DeviceContents.random(new Random(3), (int) originBytes));
-    var payload = Files.write(directory.resolve("payload"), DeviceContents.random(new Random(4), 5120));
+    var payload =
+        Files.write(directory.resolve("payload"), DeviceContents.random(new Random(4), 5120));
     OpenPool.format(metadata, 8 * MIB, data, 128 * MIB, BLOCK);
     long size = 20 * MIB;
     var disks = List.of(metadata, data, origin);

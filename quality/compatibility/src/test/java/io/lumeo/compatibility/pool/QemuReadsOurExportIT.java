@@ -108,7 +108,8 @@ public class QemuReadsOurExportIT {
   void aSnapshotTakesNoWrites() throws IOException {
     qemuIo("vol0", "write -P 0x66 0 1M");
     served.createSnapshot("snap", "vol0");
-    var refused = ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", served.uri("snap"));
+    var refused =
+        ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", served.uri("snap"));
     assertThat(refused.exit()).isNotZero();
     ExternalTool.named("qemu-io")
         .run("-r", "-f", "raw", "-c", "read -P 0x66 0 1M", served.uri("snap"))
@@ -165,7 +166,8 @@ public class QemuReadsOurExportIT {
       for (int i = 0; i < 40; i++) {
         file.write(
             random.nextLong(SIZE - MIB),
-            MemorySegment.ofArray(DeviceContents.random(random, 1 + random.nextInt((int) MIB / 2))));
+            MemorySegment.ofArray(
+                DeviceContents.random(random, 1 + random.nextInt((int) MIB / 2))));
       }
     }
     assertThat(Files.size(image)).isEqualTo(SIZE);

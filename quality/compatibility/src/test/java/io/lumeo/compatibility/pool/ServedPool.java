@@ -24,7 +24,8 @@ final class ServedPool implements ServedVolumes {
   private final ThinVolumeManager volumes;
   private final NbdServer server;
 
-  private ServedPool(PoolFiles files, Path socket, ThinVolumeManager.FormatOptions format) throws IOException {
+  private ServedPool(PoolFiles files, Path socket, ThinVolumeManager.FormatOptions format)
+      throws IOException {
     this.files = files;
     this.socket = socket;
     this.volumes = ThinVolumeManager.create(files, format);

@@ -2,10 +2,10 @@ package io.lumeo.compatibility.pool;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.compatibility.DeviceContents;
-import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.compatibility.QemuStorageDaemon;
-import io.lumeo.testing.TmpfsTempDirFactory;
+import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -182,7 +182,9 @@ public class SharedDataSparseCopyIT {
     }
 
     private int compareWith(Path copy) {
-      return ExternalTool.named("qemu-img").run("compare", "-f", "raw", "-F", "raw", uri, copy).exit();
+      return ExternalTool.named("qemu-img")
+          .run("compare", "-f", "raw", "-F", "raw", uri, copy)
+          .exit();
     }
 
     private void convert() throws IOException {

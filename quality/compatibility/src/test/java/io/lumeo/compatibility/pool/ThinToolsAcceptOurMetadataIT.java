@@ -66,7 +66,8 @@ class ThinToolsAcceptOurMetadataIT {
 
   private static void write(ThinDevice device, int block, int count) throws IOException {
     for (int i = block; i < block + count; i++) {
-      device.write((long) i * BLOCK, MemorySegment.ofArray(DeviceContents.random(new Random(i), 512)));
+      device.write(
+          (long) i * BLOCK, MemorySegment.ofArray(DeviceContents.random(new Random(i), 512)));
     }
   }
 

@@ -102,7 +102,9 @@ class WeAcceptTheKernelsPoolIT {
       assertThat(DeviceContents.sha256(first)).isEqualTo(snapshot);
       assertThat(DeviceContents.sha256(second)).isEqualTo(ours);
       FileSystemImage.expectFiles(
-          DeviceContents.save(second, directory.resolve("more.ext4")), more, directory.resolve("found"));
+          DeviceContents.save(second, directory.resolve("more.ext4")),
+          more,
+          directory.resolve("found"));
     }
   }
 
@@ -155,7 +157,8 @@ class WeAcceptTheKernelsPoolIT {
     ThinTools.reclaimLeakedBlocks(files.metadata());
     try (var open = OpenPool.on(files.metadata(), files.data());
         var snapshot = open.device(1, SIZE)) {
-      assertThat(DeviceContents.read(snapshot, 3 * MIB, 1 << 20)).isEqualTo(Files.readAllBytes(payload));
+      assertThat(DeviceContents.read(snapshot, 3 * MIB, 1 << 20))
+          .isEqualTo(Files.readAllBytes(payload));
       open.pool().delete(new ThinId(0));
     }
     ThinTools.expectClean(files.metadata());

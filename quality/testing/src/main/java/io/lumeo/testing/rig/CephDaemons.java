@@ -148,6 +148,8 @@ public final class CephDaemons implements AutoCloseable {
   /// Kills them all.
   @Override
   public void close() {
-    Stream.of(osds, managers, monitors).flatMap(List::stream).forEach(ExternalTool.Background::close);
+    Stream.of(osds, managers, monitors)
+        .flatMap(List::stream)
+        .forEach(ExternalTool.Background::close);
   }
 }

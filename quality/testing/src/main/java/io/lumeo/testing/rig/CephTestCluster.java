@@ -2,14 +2,14 @@ package io.lumeo.testing.rig;
 
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -180,7 +180,8 @@ public final class CephTestCluster implements AutoCloseable {
       }
 
       @Override
-      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
+      public CommandResult run(HostCommand command)
+          throws HostCommandException, InterruptedException {
         var line = new ArrayList<>(command.arguments());
         IntStream.range(0, line.size())
             .filter(i -> Set.of("rbd", "rados", "ceph").contains(line.get(i)))

@@ -28,7 +28,8 @@ final class CpuAffinity {
         Collections.min(
             allowed(), Comparator.comparingInt(one -> Collections.frequency(PINNED.values(), one)));
     var command = new ArrayList<>(builder.command());
-    command.addAll(0, List.of(ExternalTool.find("taskset").toString(), "-c", Integer.toString(cpu)));
+    command.addAll(
+        0, List.of(ExternalTool.find("taskset").toString(), "-c", Integer.toString(cpu)));
     var process = builder.command(command).start();
     PINNED.put(process, cpu);
     return process;

@@ -3,10 +3,10 @@ package io.lumeo.testing.rig;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.HostCommand;
-import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.testing.rig.UserModeLinuxGuest.GuestExitedError;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,11 +24,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The guest of a [UserModeLinuxGuest] as a host whose storage is managed: the same contract as for this
-/// host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
+/// The guest of a [UserModeLinuxGuest] as a host whose storage is managed: the same contract as for
+/// this host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
 ///
 /// @param directories of programs that come before the host's own
-record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories) implements CommandRunner {
+record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories)
+    implements CommandRunner {
 
   /// How long what is to end may take: the guest's one processor is slow.
   private static final Duration GRACE = Duration.ofSeconds(4);
@@ -109,7 +110,8 @@ record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories) impl
         .collect(Collectors.joining(" ", "unset HOME LC_ALL OLDPWD PWD TERM\nexport ", ""));
   }
 
-  private CommandResult result(HostCommand command, UserModeLinuxGuest.Request request, Duration duration)
+  private CommandResult result(
+      HostCommand command, UserModeLinuxGuest.Request request, Duration duration)
       throws HostCommandException {
     int limit = command.outputLimitBytes();
     var stdout = command.streams().sink() == null ? request.bytes("stdout") : new byte[0];
@@ -141,7 +143,8 @@ record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories) impl
                 .formatted(command, command.timeout()));
   }
 
-  private static boolean end(UserModeLinuxGuest.Request request) throws GuestExitedError, InterruptedException {
+  private static boolean end(UserModeLinuxGuest.Request request)
+      throws GuestExitedError, InterruptedException {
     request.ask();
     if (hasEnded(request)) {
       return true;

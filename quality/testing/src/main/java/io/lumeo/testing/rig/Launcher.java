@@ -1,8 +1,8 @@
 package io.lumeo.testing.rig;
 
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import java.util.List;
 

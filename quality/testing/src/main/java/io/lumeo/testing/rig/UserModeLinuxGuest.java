@@ -3,8 +3,8 @@ package io.lumeo.testing.rig;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.commands.CommandRunner;
-import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -169,7 +169,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
         .formatted(ExternalTool.find("ip"), link, otherEnd);
   }
 
-  private static UserModeLinuxGuest boot(Path kernelDirectory, List<Path> disks, List<String> options) {
+  private static UserModeLinuxGuest boot(
+      Path kernelDirectory, List<Path> disks, List<String> options) {
     try {
       var directory = Files.createTempDirectory("lumeo-kernel-").toRealPath();
       writeInit(kernelDirectory, directory.resolve("init"));
@@ -177,7 +178,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
           new ProcessBuilder(commandLine(directory, disks, options))
               .directory(kernelDirectory.toFile())
               .redirectError(directory.resolve("kernel.log").toFile());
-      var rig = new UserModeLinuxGuest(kernelDirectory, directory, CpuAffinity.startPinned(builder));
+      var rig =
+          new UserModeLinuxGuest(kernelDirectory, directory, CpuAffinity.startPinned(builder));
       rig.awaitBoot();
       return rig;
     } catch (IOException failure) {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.FileDevice;
+import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.commands.CommandResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -106,7 +106,8 @@ class UserModeLinuxGuestIT {
           .returns("1\n2\n3\n4\n5\n", CommandResult::stdout);
       assertThatThrownBy(() -> host.run(HostCommand.of("no-such-program")))
           .isInstanceOf(HostCommandException.NotStarted.class);
-      assertThatThrownBy(() -> host.run(HostCommand.of("sleep", "1000").withTimeout(Duration.ofSeconds(5))))
+      assertThatThrownBy(
+              () -> host.run(HostCommand.of("sleep", "1000").withTimeout(Duration.ofSeconds(5))))
           .isInstanceOf(HostCommandException.TimedOut.class);
       assertThat(guest.run("pgrep", "-x", "sleep").exit()).as("it is ended").isEqualTo(1);
     }

@@ -49,7 +49,8 @@ final class AwsEnvironmentConfig {
             .socketTimeout(Duration.ofMinutes(1))
             .proxyConfiguration(proxy());
     if (usesTls()) {
-      trustManagers().ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
+      trustManagers()
+          .ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
     }
     var client = S3Client.builder().httpClientBuilder(http).region(region());
     credentials().map(StaticCredentialsProvider::create).ifPresent(client::credentialsProvider);
@@ -94,7 +95,9 @@ final class AwsEnvironmentConfig {
             "https_proxy is not a URL; expected http://[USER:PASSWORD@]HOST:PORT");
       }
     }
-    first("no_proxy", "NO_PROXY").map(AwsEnvironmentConfig::hostPatterns).ifPresent(proxy::nonProxyHosts);
+    first("no_proxy", "NO_PROXY")
+        .map(AwsEnvironmentConfig::hostPatterns)
+        .ifPresent(proxy::nonProxyHosts);
     return proxy.build();
   }
 
@@ -154,7 +157,8 @@ final class AwsEnvironmentConfig {
   }
 
   private Region region() throws InvalidArgument {
-    var region = first("AWS_REGION", "AWS_DEFAULT_REGION").orElseGet(AwsEnvironmentConfig::regionOfProfile);
+    var region =
+        first("AWS_REGION", "AWS_DEFAULT_REGION").orElseGet(AwsEnvironmentConfig::regionOfProfile);
     if (!region.matches("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?")) {
       throw new InvalidArgument("AWS_REGION is invalid; expected a region such as eu-central-1");
     }

@@ -18,8 +18,8 @@ record BackupChunk(long slot, long blocks, String checksum) {
   static final int BLOCK_BYTES = 64 << 10;
   static final int SLOT_BYTES = Long.SIZE * BLOCK_BYTES;
 
-  /// The chunks per [io.lumeo.storage.content.VolumeRangeChannel]: at most 2,048 extents, which a host
-  /// maps as one device.
+  /// The chunks per [io.lumeo.storage.content.VolumeRangeChannel]: at most 2,048 extents, which a
+  /// host maps as one device.
   private static final int BATCH_SIZE = 64;
 
   /// The ranges that the chunk covers in a volume of that size.

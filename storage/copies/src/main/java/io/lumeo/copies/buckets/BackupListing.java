@@ -70,7 +70,10 @@ public record BackupListing(
 
   /// The trashed backups whose retention has expired.
   public List<SnapshotBackup> expired(Instant now) {
-    return trash.stream().filter(it -> !it.expiresAt().isAfter(now)).map(TrashedBackup::backup).toList();
+    return trash.stream()
+        .filter(it -> !it.expiresAt().isAfter(now))
+        .map(TrashedBackup::backup)
+        .toList();
   }
 
   /// All backups that reference chunks.
@@ -82,7 +85,8 @@ public record BackupListing(
     return trash.stream().map(TrashedBackup::backup).toList();
   }
 
-  private List<SnapshotBackup> matching(String name, List<SnapshotBackup> candidates) throws Refused {
+  private List<SnapshotBackup> matching(String name, List<SnapshotBackup> candidates)
+      throws Refused {
     var matching =
         candidates.stream()
             .filter(backup ->
@@ -92,11 +96,14 @@ public record BackupListing(
     return matching.isEmpty() ? latest(name, candidates) : matching;
   }
 
-  private SnapshotBackup requireOne(String name, List<SnapshotBackup> matching) throws StorageSystemException {
+  private SnapshotBackup requireOne(String name, List<SnapshotBackup> matching)
+      throws StorageSystemException {
     if (matching.isEmpty()) {
       throw new NotFound(
           "%s has no backup %s".formatted(location, HumanFormat.sanitize(name)),
-          RemedyAction.LIST_BACKUPS.of(location).withInstruction("list the backups with '{command}'"));
+          RemedyAction.LIST_BACKUPS
+              .of(location)
+              .withInstruction("list the backups with '{command}'"));
     }
     if (matching.size() > 1) {
       throw new Refused(
@@ -104,7 +111,9 @@ public record BackupListing(
               .formatted(
                   location,
                   name,
-                  matching.stream().map(SnapshotBackup::shortId).collect(Collectors.joining(", "))));
+                  matching.stream()
+                      .map(SnapshotBackup::shortId)
+                      .collect(Collectors.joining(", "))));
     }
     return matching.getFirst();
   }
@@ -113,7 +122,8 @@ public record BackupListing(
   private List<SnapshotBackup> latest(String name, List<SnapshotBackup> candidates) throws Refused {
     if (name.endsWith(LATEST) && !unreadable.isEmpty()) {
       throw new Refused(
-          "cannot determine the latest backup because a manifest in %s is unreadable".formatted(location),
+          "cannot determine the latest backup because a manifest in %s is unreadable"
+              .formatted(location),
           RemedyAction.LIST_BACKUPS
               .of(location)
               .withInstruction("specify a backup listed by '{command}'"));

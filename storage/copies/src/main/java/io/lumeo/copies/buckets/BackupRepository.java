@@ -93,7 +93,8 @@ public final class BackupRepository {
       if (mark == null) {
         kept.add(backup);
       } else {
-        trash.add(new TrashedBackup(backup, mark.modifiedAt().plus(Change.Trash.DEFAULT_RETENTION)));
+        trash.add(
+            new TrashedBackup(backup, mark.modifiedAt().plus(Change.Trash.DEFAULT_RETENTION)));
       }
     }
     return new BackupListing(name(), kept, trash, unreadable, clock.instant());
@@ -102,8 +103,9 @@ public final class BackupRepository {
   /// Finds a backup, as [BackupListing#find] does, and verifies it.
   ///
   /// @throws Damaged if it is damaged, or if it is not found and a damaged manifest may belong to
-  ///     it
-  public SnapshotBackup verify(String name, ProgressMonitor progress) throws StorageSystemException {
+  ///   it
+  public SnapshotBackup verify(String name, ProgressMonitor progress)
+      throws StorageSystemException {
     var contents = contents();
     SnapshotBackup backup;
     try {
@@ -139,8 +141,7 @@ public final class BackupRepository {
       requests.awaitAll();
     } catch (StorageSystemException.Cancelled _) {
       throw new StorageSystemException.Cancelled(
-          "the verification of %s was interrupted; run it again"
-              .formatted(manifest.name()));
+          "the verification of %s was interrupted; run it again".formatted(manifest.name()));
     }
     if (!damage.isEmpty()) {
       throw new Damaged(
@@ -168,7 +169,8 @@ public final class BackupRepository {
   public void restore(SnapshotBackup backup) throws StorageSystemException {
     try (var lock = lock(BackupRepositoryLock.Kind.COPY)) {
       if (store.get(MANIFESTS + backup.id(), SnapshotManifest.MAX_BYTES).isEmpty()) {
-        throw new NotFound("%s has just been deleted permanently".formatted(backup.manifest().name()));
+        throw new NotFound(
+            "%s has just been deleted permanently".formatted(backup.manifest().name()));
       }
       store.delete(MANIFESTS + backup.id() + TRASH);
       lock.renew(); // confirms that no deletion started while it was in the trash
@@ -189,7 +191,8 @@ public final class BackupRepository {
   /// @param ids the backups, readable or not; empty to only free chunks
   /// @throws StorageSystemException.Busy if a backup or another deletion is running
   /// @throws Refused if another backup's manifest or index is unreadable
-  public FreedSpace delete(Set<String> ids, ProgressMonitor progress) throws StorageSystemException {
+  public FreedSpace delete(Set<String> ids, ProgressMonitor progress)
+      throws StorageSystemException {
     return free(ids, false, progress);
   }
 
@@ -278,7 +281,8 @@ public final class BackupRepository {
     var key = CHUNKS + manifest.index();
     long size = manifest.sizeBytes();
     return ChunkIndexCodec.decode(
-            damageMarkers().read(manifest.index(), manifest.chunks() * ChunkIndexCodec.ENTRY_BYTES), size)
+            damageMarkers().read(manifest.index(), manifest.chunks() * ChunkIndexCodec.ENTRY_BYTES),
+            size)
         .filter(chunks ->
             chunks.stream().mapToLong(chunk -> chunk.lengthBytes(size)).sum()
                 == manifest.dataBytes())
@@ -313,7 +317,7 @@ public final class BackupRepository {
   private Refused unknownReferences(String id, String reason) {
     return new Refused(
         ("nothing was deleted because the chunks of backup %s cannot be determined: %s; or"
-            + " delete that backup too, with --now")
+                + " delete that backup too, with --now")
             .formatted(id, reason));
   }
 
@@ -322,12 +326,14 @@ public final class BackupRepository {
   }
 
   /// Objects with other names do not belong to Lumeo, and are neither read nor deleted.
-  private static Map<String, ObjectSummary> byChecksum(List<ObjectSummary> listing, String directory, String suffix) {
+  private static Map<String, ObjectSummary> byChecksum(
+      List<ObjectSummary> listing, String directory, String suffix) {
     var found = new HashMap<String, ObjectSummary>();
     for (var object : listing) {
       var key = object.key();
       if (key.endsWith(suffix)) {
-        var checksum = key.substring(0, key.length() - suffix.length()).substring(directory.length());
+        var checksum =
+            key.substring(0, key.length() - suffix.length()).substring(directory.length());
         if (CHECKSUM.matcher(checksum).matches()) {
           found.put(checksum, object);
         }
@@ -343,8 +349,9 @@ public final class BackupRepository {
     } catch (InvalidJsonException e) {
       throw new CommandFailed(
           ("%s/%s is not a valid manifest (%s); if a newer version of Lumeo wrote it, use"
-              + " that version")
-              .formatted(name(), MANIFESTS + id, HumanFormat.sanitize(String.valueOf(e.getMessage()))),
+                  + " that version")
+              .formatted(
+                  name(), MANIFESTS + id, HumanFormat.sanitize(String.valueOf(e.getMessage()))),
           e);
     }
   }

@@ -46,7 +46,8 @@ final class BackupRepositoryLock implements AutoCloseable {
   }
 
   /// @throws Busy if a conflicting lock is held
-  static BackupRepositoryLock acquire(ObjectStore store, Kind kind, InstantSource clock, RandomGenerator random)
+  static BackupRepositoryLock acquire(
+      ObjectStore store, Kind kind, InstantSource clock, RandomGenerator random)
       throws StorageSystemException {
     var lock = new BackupRepositoryLock(store, kind, clock, random.nextLong());
     store.put(lock.key(), new byte[0]);
@@ -110,7 +111,8 @@ final class BackupRepositoryLock implements AutoCloseable {
   /// The conflicting locks, which must all be stale.
   private List<ObjectSummary> staleConflicts() throws StorageSystemException {
     var all = store.list(LOCKS);
-    var own = all.stream().filter(one -> one.key().equals(key())).findAny().orElseThrow(this::lockLost);
+    var own =
+        all.stream().filter(one -> one.key().equals(key())).findAny().orElseThrow(this::lockLost);
     var others =
         all.stream()
             .filter(one -> KEY.matcher(one.key()).matches() && !one.equals(own))
@@ -131,7 +133,7 @@ final class BackupRepositoryLock implements AutoCloseable {
   private Busy busy(ObjectSummary other) {
     return new Busy(
         ("a %s is running in %s (last active at %s); retry when it has finished, or %d"
-            + " minutes after its last activity if it was killed")
+                + " minutes after its last activity if it was killed")
             .formatted(
                 isDeleteLock(other) ? "deletion" : "backup",
                 store.name(),
@@ -142,7 +144,7 @@ final class BackupRepositoryLock implements AutoCloseable {
   private Busy lockLost() {
     return new Busy(
         ("this command lost its lock in %s, which happens after a stall of %d minutes; run"
-            + " it again")
+                + " it again")
             .formatted(store.name(), STALE_AFTER.toMinutes()));
   }
 }

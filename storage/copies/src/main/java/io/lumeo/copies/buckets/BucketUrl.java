@@ -19,7 +19,7 @@ public record BucketUrl(String bucket, String prefix) {
   /// Parses a URL.
   ///
   /// @throws InvalidArgument if it is malformed; the message omits the text, which may contain a
-  ///     secret
+  ///   secret
   public static BucketUrl parse(String text) throws InvalidArgument {
     var parts = PATTERN.matcher(text);
     if (!parts.matches()) {

@@ -22,7 +22,10 @@ final class ChunkIndexCodec {
   static byte[] encode(Collection<BackupChunk> chunks) {
     var index = ByteBuffer.allocate(chunks.size() * ENTRY_BYTES);
     for (var chunk : chunks) {
-      index.putLong(chunk.slot()).putLong(chunk.blocks()).put(HexFormat.of().parseHex(chunk.checksum()));
+      index
+          .putLong(chunk.slot())
+          .putLong(chunk.blocks())
+          .put(HexFormat.of().parseHex(chunk.checksum()));
     }
     return index.array();
   }
@@ -30,7 +33,7 @@ final class ChunkIndexCodec {
   /// Decodes a whole number of entries.
   ///
   /// @return empty if they are out of order, or one has no block or a block past the end of the
-  ///     volume
+  ///   volume
   static Optional<List<BackupChunk>> decode(byte[] bytes, long volumeBytes) {
     var chunks = new ArrayList<BackupChunk>();
     long lastBlock = (volumeBytes - 1) / BackupChunk.BLOCK_BYTES;

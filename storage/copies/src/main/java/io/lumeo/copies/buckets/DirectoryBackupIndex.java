@@ -9,7 +9,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The index of one directory in a [DirectoryBackupRepository]: the pieces of each file, stored as text.
+/// The index of one directory in a [DirectoryBackupRepository]: the pieces of each file, stored as
+/// text.
 ///
 /// @param files by relative path
 public record DirectoryBackupIndex(SortedMap<String, List<FilePiece>> files) {
@@ -33,7 +34,8 @@ public record DirectoryBackupIndex(SortedMap<String, List<FilePiece>> files) {
     var text = new StringBuilder(HEADER);
     files.forEach((path, pieces) -> {
       text.append("file ").append(path).append('\n');
-      pieces.forEach(it -> text.append(it.checksum()).append(' ').append(it.sizeBytes()).append('\n'));
+      pieces.forEach(
+          it -> text.append(it.checksum()).append(' ').append(it.sizeBytes()).append('\n'));
     });
     return (text + Sha256.hex(text.toString()) + "\n").getBytes(StandardCharsets.US_ASCII);
   }

@@ -102,8 +102,10 @@ public final class DirectoryBackupRepository {
   ///
   /// @throws StorageSystemException.Busy if an upload or another deletion is running
   /// @throws CommandFailed if the index of another directory is damaged; nothing is deleted
-  public void delete(Collection<String> names, ProgressMonitor progress) throws StorageSystemException {
-    try (var lock = BackupRepositoryLock.acquire(store, BackupRepositoryLock.Kind.DELETE, clock, random);
+  public void delete(Collection<String> names, ProgressMonitor progress)
+      throws StorageSystemException {
+    try (var lock =
+            BackupRepositoryLock.acquire(store, BackupRepositoryLock.Kind.DELETE, clock, random);
         var requests = new ObjectRequestPipeline(progress)) {
       var garbage = storedPieces().keySet();
       for (var other : names()) {
@@ -153,7 +155,10 @@ public final class DirectoryBackupRepository {
     private final TreeMap<String, List<FilePiece>> files = new TreeMap<>();
 
     private Upload(
-        BackupRepositoryLock lock, Map<String, Long> stored, Set<String> damaged, ObjectRequestPipeline requests) {
+        BackupRepositoryLock lock,
+        Map<String, Long> stored,
+        Set<String> damaged,
+        ObjectRequestPipeline requests) {
       stored.keySet().removeAll(damaged);
       this.damaged = damaged;
       this.lock = lock;
@@ -163,9 +168,10 @@ public final class DirectoryBackupRepository {
 
     /// Starts uploading a piece, unless the store already has it.
     ///
-    /// @param content 1 to [DirectoryBackupIndex#PIECE_BYTES] bytes; must not be modified afterwards
-    /// @throws StorageSystemException if an earlier request failed, the lock was lost or the upload is
-    ///     cancelled
+    /// @param content 1 to [DirectoryBackupIndex#PIECE_BYTES] bytes; must not be modified
+    ///   afterwards
+    /// @throws StorageSystemException if an earlier request failed, the lock was lost or the upload
+    ///   is cancelled
     public FilePiece send(byte[] content) throws StorageSystemException {
       lock.renewIfDue();
       var piece = new FilePiece(Sha256.hex(content), content.length);
@@ -197,7 +203,8 @@ public final class DirectoryBackupRepository {
 
     /// Waits for all pieces, then writes the index, which makes the directory visible.
     ///
-    /// @throws StorageSystemException if a request failed, the lock was lost or the index is too large
+    /// @throws StorageSystemException if a request failed, the lock was lost or the index is too
+    ///   large
     public void publish(String name) throws StorageSystemException {
       requests.awaitAll();
       var index = new DirectoryBackupIndex(files).encode();

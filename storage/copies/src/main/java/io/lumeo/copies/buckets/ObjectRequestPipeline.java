@@ -88,6 +88,7 @@ final class ObjectRequestPipeline implements AutoCloseable {
   }
 
   private static Cancelled cancelled() {
-    return new Cancelled("the operation was cancelled; data that was already transferred is not sent again");
+    return new Cancelled(
+        "the operation was cancelled; data that was already transferred is not sent again");
   }
 }

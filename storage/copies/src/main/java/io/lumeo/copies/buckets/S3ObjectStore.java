@@ -73,7 +73,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   private final Duration timeout;
 
   /// @param timeout per attempt, excluding the transfer time on a slow link
-  S3ObjectStore(BucketUrl location, AwsEnvironmentConfig variables, BackoffStrategy backoff, Duration timeout)
+  S3ObjectStore(
+      BucketUrl location, AwsEnvironmentConfig variables, BackoffStrategy backoff, Duration timeout)
       throws InvalidArgument {
     this.location = location;
     this.timeout = timeout;
@@ -94,8 +95,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-              .overrideConfiguration(
-                  all -> all.retryStrategy(retries).addExecutionInterceptor(new ResponseSizeLimiter()))
+              .overrideConfiguration(all ->
+                  all.retryStrategy(retries).addExecutionInterceptor(new ResponseSizeLimiter()))
               .build();
     } catch (SdkException | IllegalArgumentException e) {
       throw new InvalidArgument(
@@ -108,8 +109,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   ///
   /// @param environment the variables that take precedence over the AWS profile
   /// @throws InvalidArgument if a variable or the profile is malformed
-  public static S3ObjectStore open(BucketUrl location, Function<String, Optional<String>> environment)
-      throws InvalidArgument {
+  public static S3ObjectStore open(
+      BucketUrl location, Function<String, Optional<String>> environment) throws InvalidArgument {
     var backoff =
         BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(250), Duration.ofSeconds(20));
     return new S3ObjectStore(location, new AwsEnvironmentConfig(environment), backoff, TIMEOUT);
@@ -227,8 +228,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     int limit = Math.max(maxBytes, MAX_ERROR_BYTES);
     return AwsRequestOverrideConfiguration.builder()
         .putExecutionAttribute(ResponseSizeLimiter.MAX_BYTES, limit)
-        .apiCallAttemptTimeout(
-            timeout.plusSeconds((sentBytes + maxBytes) / MIN_BYTES_PER_SECOND))
+        .apiCallAttemptTimeout(timeout.plusSeconds((sentBytes + maxBytes) / MIN_BYTES_PER_SECOND))
         .build();
   }
 
@@ -252,14 +252,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     var reason = describe(causes.getLast());
     if (causes.stream().anyMatch(ResponseSizeLimiter.ExceededException.class::isInstance)) {
       return new StorageSystemException.Damaged(
-          context + "the response is larger than the object that Lumeo wrote; check who else"
+          context
+              + "the response is larger than the object that Lumeo wrote; check who else"
               + " writes to the bucket");
     }
     if (isUntrusted(error)) {
       return new Denied(
           context
               + ("the server's certificate is not trusted (%s); for a private CA, set"
-                  + " AWS_CA_BUNDLE to its PEM file")
+                      + " AWS_CA_BUNDLE to its PEM file")
                   .formatted(reason));
     }
     if (isTransient(error)) {
@@ -325,7 +326,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
       case "ExpiredToken", "InvalidToken" ->
           new Denied(message + "renew AWS_SESSION_TOKEN and its key");
       case "RequestTimeTooSkewed" -> new Denied(message + "set this machine's clock");
-      case "AccessDenied" -> new Denied(message + "use a key that has this permission for the prefix");
+      case "AccessDenied" ->
+          new Denied(message + "use a key that has this permission for the prefix");
       case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed" ->
           new InvalidArgument(
               message
@@ -336,7 +338,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                           .sdkHttpResponse()
                           .firstMatchingHeader("x-amz-bucket-region")
                           .orElse("the bucket's region")));
-      case "InvalidObjectState" -> new CommandFailed(message + "restore the object from archive storage first");
+      case "InvalidObjectState" ->
+          new CommandFailed(message + "restore the object from archive storage first");
       case "" -> new CommandFailed(message + "check that AWS_ENDPOINT_URL points to an S3 server");
       default -> new CommandFailed(message + "see the provider's documentation for this error");
     };

@@ -9,9 +9,9 @@ import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.copies.ZeroRangeVerifier;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -41,7 +41,11 @@ public final class SnapshotDownloader {
   /// @param inventory the target's inventory
   /// @param pool the target pool
   public SnapshotDownloader(
-      BackupRepository bucket, SnapshotBackup backup, StorageSystem target, Inventory inventory, Pool pool) {
+      BackupRepository bucket,
+      SnapshotBackup backup,
+      StorageSystem target,
+      Inventory inventory,
+      Pool pool) {
     this.bucket = bucket;
     this.manifest = backup.manifest();
     this.target = target;
@@ -54,7 +58,8 @@ public final class SnapshotDownloader {
             .filter(one -> one.pool().equals(pool.uuid()) && !VolumeTags.isInTrash(one.tags()))
             .filter(one -> one.sizeBytes() >= backup.manifest().sizeBytes())
             .filter(one ->
-                one.uuid().equals(uuid) || VolumeTags.copySourceIn(one.tags()).equals(Optional.of(uuid)))
+                one.uuid().equals(uuid)
+                    || VolumeTags.copySourceIn(one.tags()).equals(Optional.of(uuid)))
             // Any writer to the bucket can forge a backup with another one's UUID.
             .filter(one -> VolumeTags.contentIn(one.tags()).orElse(index).equals(index))
             .toList();
@@ -70,8 +75,8 @@ public final class SnapshotDownloader {
 
   /// Runs the initial checks of [#download] without changing anything.
   ///
-  /// @throws StorageSystemException if the index is damaged, or the download would be rejected or would not
-  ///     fit
+  /// @throws StorageSystemException if the index is damaged, or the download would be rejected or
+  ///   would not fit
   public void dryRun(String name) throws StorageSystemException {
     var chunks = bucket.chunks(manifest);
     if (resumable().isEmpty()) {
@@ -84,30 +89,35 @@ public final class SnapshotDownloader {
   ///
   /// @param name its name, unless a resumed download already has another
   /// @throws StorageSystemException.OutOfSpace if it does not fit; thrown before the pool is full
-  public CopyResult download(String name, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
+  public CopyResult download(
+      String name, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {
     var chunks = bucket.chunks(manifest);
     var warnings = new ArrayList<>(sectorSizes().warnings());
     var complete = existing().orElse(null);
     if (complete != null) {
       if (matches(complete.uuid(), chunks, progress)) {
-        return new CopyResult(complete.uuid(), complete.name(), 0, Optional.empty(), true, List.of());
+        return new CopyResult(
+            complete.uuid(), complete.name(), 0, Optional.empty(), true, List.of());
       }
       applier.applyOrThrow(
           target,
           new Change.SetTags(
               complete.uuid(), new TreeSet<>(List.of(VolumeTags.DIVERGED)), new TreeSet<>()));
-      warnings.add("%s differs from the backup and is marked as diverged".formatted(complete.name()));
+      warnings.add(
+          "%s differs from the backup and is marked as diverged".formatted(complete.name()));
     }
     var resumable = resumable().orElse(null);
     var actualName = resumable == null ? name : resumable.name();
     if (resumable != null) {
       long fetched = resumable.readOnly() ? 0 : fetchAll(resumable.uuid(), chunks, true, progress);
       if (completeOrDelete(resumable.uuid(), chunks, applier, progress)) {
-        return new CopyResult(resumable.uuid(), actualName, fetched, Optional.empty(), false, warnings);
+        return new CopyResult(
+            resumable.uuid(), actualName, fetched, Optional.empty(), false, warnings);
       }
       warnings.add(
-          "the incomplete copy %s had been modified, so the copy started over".formatted(actualName));
+          "the incomplete copy %s had been modified, so the copy started over"
+              .formatted(actualName));
     } else {
       targetSpace.check(extents(chunks));
     }
@@ -116,7 +126,7 @@ public final class SnapshotDownloader {
     if (!completeOrDelete(volume, chunks, applier, progress)) {
       throw new CommandFailed(
           ("the data written to %s differs from the backup in %s; check the target's disks,"
-              + " then retry")
+                  + " then retry")
               .formatted(target.name(), bucket.name()));
     }
     return new CopyResult(volume, actualName, fetched, Optional.empty(), false, warnings);
@@ -124,11 +134,15 @@ public final class SnapshotDownloader {
 
   /// Returns whether the copy equals the backup, and so was completed.
   private boolean completeOrDelete(
-      String volume, List<BackupChunk> chunks, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
+      String volume,
+      List<BackupChunk> chunks,
+      SnapshotCopier.ChangeApplier applier,
+      ProgressMonitor progress)
       throws StorageSystemException {
     applier.applyOrThrow(target, new Change.SealCopy(volume));
     boolean equal = matches(volume, chunks, progress);
-    applier.applyOrThrow(target, equal ? new Change.CompleteCopy(volume) : new Change.Purge(volume));
+    applier.applyOrThrow(
+        target, equal ? new Change.CompleteCopy(volume) : new Change.Purge(volume));
     return equal;
   }
 
@@ -148,11 +162,13 @@ public final class SnapshotDownloader {
       done += VolumeRange.totalBytes(extents(batch));
       progress.report("verify", done, manifest.dataBytes());
     }
-    return ZeroRangeVerifier.readsAsZeroes(target, snapshot, VolumeRange.subtract(mapped, extents(chunks)));
+    return ZeroRangeVerifier.readsAsZeroes(
+        target, snapshot, VolumeRange.subtract(mapped, extents(chunks)));
   }
 
   /// Returns the bytes that were fetched.
-  private long fetchAll(String volume, List<BackupChunk> chunks, boolean resuming, ProgressMonitor progress)
+  private long fetchAll(
+      String volume, List<BackupChunk> chunks, boolean resuming, ProgressMonitor progress)
       throws StorageSystemException {
     long fetched = 0;
     long done = 0;
@@ -173,7 +189,8 @@ public final class SnapshotDownloader {
   /// An incomplete copy without a base. One with a base may have data where this backup has holes.
   private Optional<Volume> resumable() {
     return present.stream()
-        .filter(one -> VolumeTags.isIncompleteCopy(one.tags()) && VolumeTags.copyBaseIn(one.tags()).isEmpty())
+        .filter(one ->
+            VolumeTags.isIncompleteCopy(one.tags()) && VolumeTags.copyBaseIn(one.tags()).isEmpty())
         .findFirst();
   }
 
@@ -221,7 +238,11 @@ public final class SnapshotDownloader {
   ///
   /// @param doneBytes the progress when these have arrived
   private long fetch(
-      String volume, List<BackupChunk> chunks, ObjectRequestPipeline requests, ProgressMonitor progress, long doneBytes)
+      String volume,
+      List<BackupChunk> chunks,
+      ObjectRequestPipeline requests,
+      ProgressMonitor progress,
+      long doneBytes)
       throws StorageSystemException {
     var extents = extents(chunks);
     targetSpace.checkNow(extents);

@@ -39,7 +39,8 @@ public record SnapshotManifest(
   /// @throws IllegalArgumentException if a value is invalid
   public SnapshotManifest {
     require(
-        format == FORMAT, "its format is %d, but this version of Lumeo reads %d".formatted(format, FORMAT));
+        format == FORMAT,
+        "its format is %d, but this version of Lumeo reads %d".formatted(format, FORMAT));
     require(
         NAME.matcher(volume).matches() && NAME.matcher(snapshot).matches(), "a name is not valid");
     require(

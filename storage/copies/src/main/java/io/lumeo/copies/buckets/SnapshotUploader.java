@@ -5,10 +5,10 @@ import io.lumeo.common.Sha256;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
@@ -30,9 +30,9 @@ import java.util.TreeMap;
 
 /// Backs up one snapshot of any storage system to a bucket. Not thread-safe.
 ///
-/// Only chunks that the bucket lacks or has [marked as damaged][DamagedObjectTracker] are sent, which also
-/// resumes an interrupted backup. If the system still has a snapshot that was backed up there, only
-/// the slots that differ from it are read. The source is not modified.
+/// Only chunks that the bucket lacks or has [marked as damaged][DamagedObjectTracker] are sent,
+/// which also resumes an interrupted backup. If the system still has a snapshot that was backed up
+/// there, only the slots that differ from it are read. The source is not modified.
 public final class SnapshotUploader {
   private static final byte[] ZEROES = new byte[BackupChunk.BLOCK_BYTES];
 
@@ -55,7 +55,8 @@ public final class SnapshotUploader {
 
   /// @param inventory the source's inventory, which contains the snapshot
   /// @throws Refused if it is not a complete, read-only snapshot
-  public SnapshotUploader(StorageSystem source, Inventory inventory, Volume snapshot, BackupRepository bucket)
+  public SnapshotUploader(
+      StorageSystem source, Inventory inventory, Volume snapshot, BackupRepository bucket)
       throws Refused {
     SnapshotCopier.checkImmutable(inventory, snapshot);
     this.source = source;
@@ -67,7 +68,8 @@ public final class SnapshotUploader {
   /// Computes the bytes that would be read, an upper bound for the bytes sent, without changing
   /// anything.
   ///
-  /// @throws StorageSystemException if the snapshot is too large, or the source or bucket cannot be queried
+  /// @throws StorageSystemException if the snapshot is too large, or the source or bucket cannot be
+  ///   queried
   public long dryRun() throws StorageSystemException {
     return bytes(plan(intactChunks(bucket.damageMarkers().list())));
   }
@@ -114,7 +116,9 @@ public final class SnapshotUploader {
       var other =
           inventory
               .volume(manifest.snapshotUuid())
-              .filter(candidate -> isBase(candidate, manifest) && candidate.health().state() != HealthStatus.State.INVALID);
+              .filter(candidate ->
+                  isBase(candidate, manifest)
+                      && candidate.health().state() != HealthStatus.State.INVALID);
       if (other.isPresent() && !isIntact(manifest, main.stored)) {
         var upload = new SnapshotUploader(source, inventory, other.get(), bucket);
         var sender =
@@ -128,7 +132,8 @@ public final class SnapshotUploader {
     }
   }
 
-  private boolean isIntact(SnapshotManifest backup, Map<String, Long> stored) throws StorageSystemException {
+  private boolean isIntact(SnapshotManifest backup, Map<String, Long> stored)
+      throws StorageSystemException {
     try {
       return bucket.chunks(backup).stream().allMatch(chunk -> stored.containsKey(chunk.checksum()));
     } catch (StorageSystemException.Damaged _) {
@@ -142,7 +147,7 @@ public final class SnapshotUploader {
     if (toRead.size() > ChunkIndexCodec.MAX_CHUNKS) {
       throw new Refused(
           ("%s is too large for a bucket: it has data in more than %d slots of 4 MiB; copy"
-              + " it to a pool")
+                  + " it to a pool")
               .formatted(inventory.nameOf(snapshot), ChunkIndexCodec.MAX_CHUNKS));
     }
     var base = base();
@@ -162,7 +167,8 @@ public final class SnapshotUploader {
         earlier.stream().flatMap(chunk -> chunk.extents(base.get().sizeBytes()).stream()).toList();
     var unverified =
         VolumeRange.subtract(
-            VolumeRange.union(mapped, uploaded), source.unmodifiedExtents(base.get().snapshotUuid()));
+            VolumeRange.union(mapped, uploaded),
+            source.unmodifiedExtents(base.get().snapshotUuid()));
     changed.addAll(BackupChunk.blocksOf(unverified).keySet());
     var reused = new ArrayList<BackupChunk>();
     for (var chunk : earlier) {
@@ -184,7 +190,10 @@ public final class SnapshotUploader {
     return bucket.contents().backups().stream()
         .map(SnapshotBackup::manifest)
         .filter(backup ->
-            inventory.volume(backup.snapshotUuid()).filter(candidate -> isBase(candidate, backup)).isPresent())
+            inventory
+                .volume(backup.snapshotUuid())
+                .filter(candidate -> isBase(candidate, backup))
+                .isPresent())
         .filter(backup -> !backup.snapshotUuid().equals(snapshot.uuid()))
         .min(Comparator.comparing(backup -> Duration.between(backup.takenAt(), takenAt).abs()));
   }
@@ -199,7 +208,8 @@ public final class SnapshotUploader {
   }
 
   /// The slots that may differ, including all from the last slot of a smaller base onward.
-  private Set<Long> changedSince(SnapshotManifest base, NavigableSet<Long> mapped) throws StorageSystemException {
+  private Set<Long> changedSince(SnapshotManifest base, NavigableSet<Long> mapped)
+      throws StorageSystemException {
     var changed = new HashSet<Long>();
 
     var delta = source.delta(snapshot.uuid(), base.snapshotUuid());
@@ -212,7 +222,9 @@ public final class SnapshotUploader {
   }
 
   private long bytes(UploadPlan plan) {
-    return plan.toRead().entrySet().stream().mapToLong(slot -> VolumeRange.totalBytes(extents(slot))).sum();
+    return plan.toRead().entrySet().stream()
+        .mapToLong(slot -> VolumeRange.totalBytes(extents(slot)))
+        .sum();
   }
 
   private List<VolumeRange> extents(Map.Entry<Long, Long> slot) {
@@ -280,7 +292,8 @@ public final class SnapshotUploader {
     private void send(List<Map.Entry<Long, Long>> slots) throws StorageSystemException {
       var extents = slots.stream().flatMap(slot -> extents(slot).stream()).toList();
       try (var parts =
-          source.open(snapshot.uuid(), VolumeRange.normalize(extents, snapshot.sizeBytes()), false)) {
+          source.open(
+              snapshot.uuid(), VolumeRange.normalize(extents, snapshot.sizeBytes()), false)) {
         long position = 0;
         for (var slot : slots) {
           requests.checkNotCancelled();

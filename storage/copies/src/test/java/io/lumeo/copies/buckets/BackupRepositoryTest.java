@@ -58,7 +58,8 @@ class BackupRepositoryTest {
         .isEqualTo(3 * BLOCK);
     var second = upload(tuesday);
     assertThat(second.readBytes()).isEqualTo(3 * BLOCK);
-    assertThat(upload(tuesday)).isEqualTo(new SnapshotUploader.UploadResult(second.backup(), 3 * BLOCK, 0));
+    assertThat(upload(tuesday))
+        .isEqualTo(new SnapshotUploader.UploadResult(second.backup(), 3 * BLOCK, 0));
     assertThat(bucket.contents().find("home@latest")).isEqualTo(second.backup());
     assertRestores(monday, first.backup());
     assertRestores(tuesday, second.backup());
@@ -181,8 +182,7 @@ class BackupRepositoryTest {
     var copy = upload(monday).backup();
     var there = system("there");
     there.write(there.thinVolume("thin", "large", 50 * GIB), 50 * GIB - BLOCK);
-    assertThatThrownBy(() -> downloadOf(copy, there).dryRun("back"))
-        .isInstanceOf(OutOfSpace.class);
+    assertThatThrownBy(() -> downloadOf(copy, there).dryRun("back")).isInstanceOf(OutOfSpace.class);
     assertThatThrownBy(() -> download(copy, there)).isInstanceOf(OutOfSpace.class);
     assertThat(there.contents().volumes()).hasSize(1);
   }
@@ -240,7 +240,8 @@ class BackupRepositoryTest {
   }
 
   @Test
-  void damageThatCannotBeRecordedIsStillDamageAndAnInterruptionIsNot() throws StorageSystemException {
+  void damageThatCannotBeRecordedIsStillDamageAndAnInterruptionIsNot()
+      throws StorageSystemException {
     write(0);
     var copy = upload(snapshot("monday")).backup();
     store.once(
@@ -362,7 +363,8 @@ class BackupRepositoryTest {
     var copy = upload(monday).backup();
     store.once(
         "delete copies/",
-        _ -> assertThatThrownBy(() -> upload(monday)).hasMessageContaining("a deletion is running"));
+        _ ->
+            assertThatThrownBy(() -> upload(monday)).hasMessageContaining("a deletion is running"));
     bucket.delete(Set.of(copy.id()), NONE);
     assertThat(store.keys("")).isEmpty();
   }
@@ -445,7 +447,9 @@ class BackupRepositoryTest {
           .hasMessageContaining("is not a valid index");
     }
     assertThat(there.contents().volumes()).isEmpty();
-    assertThat(ChunkIndexCodec.decode(ChunkIndexCodec.encode(List.of(new BackupChunk(0, 2, good.checksum()))), BLOCK))
+    assertThat(
+            ChunkIndexCodec.decode(
+                ChunkIndexCodec.encode(List.of(new BackupChunk(0, 2, good.checksum()))), BLOCK))
         .isEmpty();
   }
 
@@ -504,7 +508,8 @@ class BackupRepositoryTest {
   }
 
   private SnapshotUploader.UploadResult upload(Volume snapshot) throws StorageSystemException {
-    return new SnapshotUploader(here, here.contents(), snapshot, bucket).upload(snapshot.name(), NONE);
+    return new SnapshotUploader(here, here.contents(), snapshot, bucket)
+        .upload(snapshot.name(), NONE);
   }
 
   private SnapshotDownloader downloadOf(SnapshotBackup copy, InMemoryStorageSystem to) {
@@ -512,7 +517,8 @@ class BackupRepositoryTest {
         bucket, copy, to, to.contents(), to.contents().pool("thin").orElseThrow());
   }
 
-  private CopyResult download(SnapshotBackup copy, InMemoryStorageSystem to) throws StorageSystemException {
+  private CopyResult download(SnapshotBackup copy, InMemoryStorageSystem to)
+      throws StorageSystemException {
     return downloadOf(copy, to).download("back", APPLIER, NONE);
   }
 
@@ -523,6 +529,7 @@ class BackupRepositoryTest {
   /// The comparison distinguishes a hole from a block of zeroes.
   private void assertRestores(Volume snapshot, SnapshotBackup copy) throws StorageSystemException {
     var there = system("there");
-    assertThat(here.hasSameContent(snapshot.uuid(), there, download(copy, there).volume())).isTrue();
+    assertThat(here.hasSameContent(snapshot.uuid(), there, download(copy, there).volume()))
+        .isTrue();
   }
 }

@@ -96,7 +96,8 @@ class DirectoryBackupRepositoryTest {
     }
   }
 
-  private DirectoryBackupIndex.FilePiece piece(String name, int value) throws StorageSystemException {
+  private DirectoryBackupIndex.FilePiece piece(String name, int value)
+      throws StorageSystemException {
     return directories.index(name).files().getOrDefault("" + value, List.of()).getFirst();
   }
 }

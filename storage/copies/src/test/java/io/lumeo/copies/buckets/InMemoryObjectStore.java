@@ -79,7 +79,8 @@ final class InMemoryObjectStore implements ObjectStore, InstantSource {
     hook.at("list " + prefix);
     return objects.entrySet().stream()
         .filter(one -> one.getKey().startsWith(prefix))
-        .map(one -> new ObjectSummary(one.getKey(), one.getValue().content().length, one.getValue().at()))
+        .map(one ->
+            new ObjectSummary(one.getKey(), one.getValue().content().length, one.getValue().at()))
         .toList();
   }
 

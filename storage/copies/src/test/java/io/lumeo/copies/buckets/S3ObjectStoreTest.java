@@ -194,7 +194,11 @@ endpoint_url = %s
   @Test
   void retriesTransientErrorsUpToALimit() throws StorageSystemException {
     answers.addAll(
-        List.of(error(503, "SlowDown"), TRUNCATED, error(400, "RequestTimeout"), new ScriptedResponse(200, "x")));
+        List.of(
+            error(503, "SlowDown"),
+            TRUNCATED,
+            error(400, "RequestTimeout"),
+            new ScriptedResponse(200, "x")));
     assertThat(store.get("k", 1).orElseThrow()).containsExactly('x');
     assertThat(asked).hasSize(4).containsOnly("GET /backups/a%2Bb/k");
 
@@ -266,7 +270,8 @@ endpoint_url = %s
             page("elsewhere", end),
             page("a+b/c/1", end + "<Contents/>"),
             new ScriptedResponse(200, "<a>".repeat(100_000)),
-            new ScriptedResponse(200, "<!DOCTYPE a [<!ENTITY e 'x'>]>" + page("a+b/c/&e;", end).body()))) {
+            new ScriptedResponse(
+                200, "<!DOCTYPE a [<!ENTITY e 'x'>]>" + page("a+b/c/&e;", end).body()))) {
       answers.add(hostile);
       assertThatThrownBy(() -> store.list("c/"))
           .as(hostile.body())
@@ -306,8 +311,8 @@ endpoint_url = %s
     var place = BucketUrl.parse("s3://backups");
     for (var name : List.of("AWS_ENDPOINT_URL", "AWS_REGION", "AWS_SESSION_TOKEN", "https_proxy")) {
       variables.put(name, "https://id:hidden@host/\n");
-      assertThatThrownBy(
-              () -> new S3ObjectStore(place, aws, BackoffStrategy.retryImmediately(), TestTimeouts.HANG))
+      assertThatThrownBy(() ->
+              new S3ObjectStore(place, aws, BackoffStrategy.retryImmediately(), TestTimeouts.HANG))
           .hasMessageContaining(name)
           .hasMessageNotContaining("hidden");
       variables.remove(name);
@@ -327,7 +332,8 @@ endpoint_url = %s
       exchange.getRequestBody().readAllBytes();
       var answer = answers.isEmpty() ? error(500, "InternalError") : answers.remove();
       var body = answer.body().getBytes(UTF_8);
-      exchange.sendResponseHeaders(answer.status(), body.length + (answer.equals(TRUNCATED) ? 1 : 0));
+      exchange.sendResponseHeaders(
+          answer.status(), body.length + (answer.equals(TRUNCATED) ? 1 : 0));
       exchange.getResponseBody().write(body);
       if (answer.equals(TRUNCATED)) {
         throw new IOException("makes the server close the connection");

@@ -25,7 +25,8 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
 
   /// @param volume its name, for messages
   /// @param pool the open pool that contains the volume; closed after the device
-  public BlockDeviceRangeChannel(String volume, BlockDevice device, Closeable pool, List<VolumeRange> extents) {
+  public BlockDeviceRangeChannel(
+      String volume, BlockDevice device, Closeable pool, List<VolumeRange> extents) {
     this.volume = volume;
     this.device = device;
     this.pool = pool;
@@ -40,8 +41,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
       throws StorageSystemException.Refused {
     if (writable && !VolumeTags.isIncompleteCopy(tags)) {
       throw new StorageSystemException.Refused(
-          "cannot write to '%s': it is not an incomplete copy"
-              .formatted(volume));
+          "cannot write to '%s': it is not an incomplete copy".formatted(volume));
     }
   }
 

@@ -1,15 +1,15 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +75,8 @@ public final class CloneBasedInspector {
   /// Clones the snapshot, inspects the clone and removes it.
   ///
   /// @throws StorageSystemException if the clone cannot be created, inspected or removed
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
+  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
     var name = PREFIX + ids.get().shortId();
     var plan =
         system.plan(
@@ -91,11 +92,13 @@ public final class CloneBasedInspector {
     }
   }
 
-  private InspectionReport inspectClone(String inspection, InspectionRequest request, ProgressMonitor progress)
+  private InspectionReport inspectClone(
+      String inspection, InspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var inventory = system.basicInventory();
     var sized =
-        inventory.volume(request.snapshot())
+        inventory
+            .volume(request.snapshot())
             .map(snapshot -> request.withSectorSizeIn(snapshot.tags()))
             .orElse(request);
     var clone =

@@ -20,7 +20,7 @@ public record InspectionReport(List<CheckOutcome> checks, List<String> copied) {
   /// The outcome of one check.
   ///
   /// @param noSignature whether it found no known signature: the data is raw, or its signature is
-  ///     damaged
+  ///   damaged
   public record CheckOutcome(String check, Verdict verdict, String detail, boolean noSignature) {
     public CheckOutcome(String check, Verdict verdict, String detail) {
       this(check, verdict, detail, false);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param copyOut files and directories to copy to `copyTo`, for single-file restores
 /// @param copyTo an existing directory on the host, or null to copy nothing
 /// @param downloadTo an existing local file, or null. It receives the one regular file that
-///     `copyOut` names, and nothing is written on the host
+///   `copyOut` names, and nothing is written on the host
 /// @param sectorBytes the sector size to present the content with; null for that of the device
 public record InspectionRequest(
     String snapshot,

@@ -26,8 +26,8 @@ public record SnapshotDelta(List<VolumeRange> written, List<VolumeRange> emptied
   public SnapshotDelta alignedTo(int sectorBytes, long volumeBytes) {
     var wider = new ArrayList<VolumeRange>();
     var narrower = new ArrayList<VolumeRange>();
-    written.forEach(
-        extent -> add(wider, alignDown(extent.offset(), sectorBytes), alignUp(extent.end(), sectorBytes)));
+    written.forEach(extent ->
+        add(wider, alignDown(extent.offset(), sectorBytes), alignUp(extent.end(), sectorBytes)));
     for (var extent : emptied) {
       add(wider, alignDown(extent.offset(), sectorBytes), alignUp(extent.offset(), sectorBytes));
       add(narrower, alignUp(extent.offset(), sectorBytes), alignDown(extent.end(), sectorBytes));

@@ -32,7 +32,8 @@ public interface VolumeInspector {
   ///
   /// @param destination an `ssh` destination; null for the local host
   /// @throws StorageSystemException if the destination is invalid
-  default VolumeInspector forHost(@Nullable String destination, boolean sudo) throws StorageSystemException {
+  default VolumeInspector forHost(@Nullable String destination, boolean sudo)
+      throws StorageSystemException {
     return this;
   }
 

@@ -8,8 +8,7 @@ public record VolumeRange(long offset, long lengthBytes) {
 
   public VolumeRange {
     if (offset < 0 || lengthBytes <= 0) {
-      throw new IllegalArgumentException(
-          "invalid range: %d+%d".formatted(offset, lengthBytes));
+      throw new IllegalArgumentException("invalid range: %d+%d".formatted(offset, lengthBytes));
     }
   }
 

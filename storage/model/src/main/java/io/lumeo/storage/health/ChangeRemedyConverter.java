@@ -35,7 +35,8 @@ public record ChangeRemedyConverter(Inventory inventory, String system) {
       case RESIZE_VOLUME ->
           remedy.argument("bytes").isEmpty()
               ? new Change.GrowFileSystem(uuid)
-              : new Change.ExtendVolume(uuid, number(remedy, "bytes"), Change.FileSystemResize.GROW);
+              : new Change.ExtendVolume(
+                  uuid, number(remedy, "bytes"), Change.FileSystemResize.GROW);
       case SET_DISCARDS -> new Change.SetDiscards(uuid, remedy.argument("mode"));
       case SET_AUTO_EXTEND ->
           new Change.SetAutoExtend(
@@ -55,7 +56,8 @@ public record ChangeRemedyConverter(Inventory inventory, String system) {
       case ACTIVATE_VOLUME, SERVE_POOL -> new Change.Activate(uuid, true);
       case MAINTAIN_LVM ->
           new Change.Maintain(
-              uuid, Change.MaintenanceTask.valueOf(remedy.argument("task").toUpperCase(Locale.ROOT)));
+              uuid,
+              Change.MaintenanceTask.valueOf(remedy.argument("task").toUpperCase(Locale.ROOT)));
       default -> throw new IllegalArgumentException(remedy.action() + " is not a change");
     };
   }

@@ -8,7 +8,8 @@ import java.util.List;
 /// The result of a system's health checks.
 ///
 /// @param inventory the inventory that was checked
-public record HealthCheckResult(Inventory inventory, List<Problem> problems, List<Exemption> exemptions) {
+public record HealthCheckResult(
+    Inventory inventory, List<Problem> problems, List<Exemption> exemptions) {
   /// States that a pool or volume does not have a problem, although its figures suggest it.
   public record Exemption(ProblemCode code, String subjectId) {}
 

@@ -17,6 +17,7 @@ public record HostShell(String destination, boolean sudo) {
       return command;
     }
     var remote = sudo ? String.join(" ", "sudo", command) : command;
-    return String.join(" ", "ssh", HumanFormat.shellQuote(destination), HumanFormat.shellQuote(remote));
+    return String.join(
+        " ", "ssh", HumanFormat.shellQuote(destination), HumanFormat.shellQuote(remote));
   }
 }

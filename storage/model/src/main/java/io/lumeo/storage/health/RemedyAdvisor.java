@@ -3,12 +3,12 @@ package io.lumeo.storage.health;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -221,7 +221,8 @@ public final class RemedyAdvisor {
   private Optional<Remedy> bestOfPool(
       Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
     long minGainBytes = pool.data().sizeBytes() / 100;
-    return best(volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > minGainBytes), gainBytes, change);
+    return best(
+        volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > minGainBytes), gainBytes, change);
   }
 
   /// The accepted change that gains most.
@@ -337,7 +338,8 @@ public final class RemedyAdvisor {
             .filter(this::isAccepted)
             .findFirst()
             .map(this::command);
-    return List.of(advice.orElseGet(() -> withPoolName(group.traits().remedies().addSpace(), group)));
+    return List.of(
+        advice.orElseGet(() -> withPoolName(group.traits().remedies().addSpace(), group)));
   }
 
   /// Recommends the next step in removing a volume: trashing or purging it. A classic snapshot
@@ -347,7 +349,7 @@ public final class RemedyAdvisor {
       return List.of(
           Remedy.manual(
               ("Lumeo did not create %s; if it is no longer needed, remove it with the tool"
-                  + " that did.")
+                      + " that did.")
                   .formatted(inventory.nameOf(volume))));
     }
     var purge = new Change.Purge(volume.uuid());
@@ -414,7 +416,11 @@ public final class RemedyAdvisor {
   /// Only the planner knows what reserve, stripes, mirrors and the spare take, so the size is found
   /// by bisection.
   private List<Remedy> extend(
-      Pool pool, long currentBytes, long stepBytes, long neededBytes, LongFunction<Change> changeForSize) {
+      Pool pool,
+      long currentBytes,
+      long stepBytes,
+      long neededBytes,
+      LongFunction<Change> changeForSize) {
     var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
     boolean isGroup = !group.isThin();
     long unit = isGroup ? Math.max(1, group.unitBytes()) : DEFAULT_UNIT_BYTES;
@@ -469,7 +475,8 @@ public final class RemedyAdvisor {
     var system = "";
     if (!rest.isEmpty() && List.of("--host", "--dir").contains(rest.getFirst())) {
       boolean isDirectory = rest.removeFirst().equals("--dir");
-      system = isDirectory ? StorageAddress.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
+      system =
+          isDirectory ? StorageAddress.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
     }
     return new ChangeRemedyConverter(inventory, system).toRemedy(change).withOptions(rest);
   }

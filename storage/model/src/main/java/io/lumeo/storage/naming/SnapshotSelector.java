@@ -139,7 +139,8 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     return day.plusDays(1).atStartOfDay(now.getZone()).toInstant();
   }
 
-  private Volume newestBefore(Instant cutoff, String volume, List<Volume> all) throws StorageSystemException {
+  private Volume newestBefore(Instant cutoff, String volume, List<Volume> all)
+      throws StorageSystemException {
     if (all.isEmpty()) {
       throw new StorageSystemException.NotFound(
           "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
@@ -159,7 +160,8 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
   }
 
   /// Refuses a date in the future, and dates that contradict the order of creation across `cutoff`.
-  private void checkDates(Instant cutoff, List<Volume> oldestFirst) throws StorageSystemException.Refused {
+  private void checkDates(Instant cutoff, List<Volume> oldestFirst)
+      throws StorageSystemException.Refused {
     boolean isPastEnd = false;
     for (var snapshot : oldestFirst) {
       var date = takenAt(snapshot);

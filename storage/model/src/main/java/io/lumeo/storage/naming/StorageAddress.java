@@ -4,8 +4,8 @@ import io.lumeo.common.text.HumanFormat;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The address of a volume, snapshot or pool as users type it:
-/// `[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]`. `SYSTEM:` alone means the whole system.
+/// The address of a volume, snapshot or pool as users type it: `[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]`.
+/// `SYSTEM:` alone means the whole system.
 ///
 /// The system ends at the last colon: a directory or an ssh destination may contain colons, and a
 /// name may not.
@@ -24,8 +24,10 @@ public record StorageAddress(String system, String path) {
       return new StorageAddress(text, ""); // a bucket as a whole
     }
     int colon = text.lastIndexOf(':');
-    var address = new StorageAddress(text.substring(0, Math.max(0, colon)), text.substring(colon + 1));
-    var problem = colon == 0 ? Optional.of("the system before ':' is missing") : address.syntaxError();
+    var address =
+        new StorageAddress(text.substring(0, Math.max(0, colon)), text.substring(colon + 1));
+    var problem =
+        colon == 0 ? Optional.of("the system before ':' is missing") : address.syntaxError();
     if (problem.isPresent()) {
       throw new IllegalArgumentException(
           "'%s' is not an address: %s; expected %s"

@@ -1,7 +1,7 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// `home@monday`), a device (`/dev/vg0/home`) or a UUID. A volume takes precedence over a snapshot
 /// of the same name. Only [#trashed] searches the trash.
 ///
-/// Every lookup throws [StorageSystemException.NotFound] if nothing matches, and [StorageSystemException.Refused]
-/// with the candidates if the name is ambiguous.
+/// Every lookup throws [StorageSystemException.NotFound] if nothing matches, and
+/// [StorageSystemException.Refused] with the candidates if the name is ambiguous.
 ///
 /// Thread-safe.
 public final class VolumeNameResolver {
@@ -218,8 +218,7 @@ public final class VolumeNameResolver {
     return liveOrigin(snapshot)
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
-                "the origin volume of %s has been deleted"
-                    .formatted(address(snapshot).quoted())));
+                "the origin volume of %s has been deleted".formatted(address(snapshot).quoted())));
   }
 
   public static boolean isTrashed(Volume volume) {
@@ -296,7 +295,8 @@ public final class VolumeNameResolver {
     return index;
   }
 
-  private Volume find(String noun, String name, Predicate<Volume> filter) throws StorageSystemException {
+  private Volume find(String noun, String name, Predicate<Volume> filter)
+      throws StorageSystemException {
     var live = filter.and(volume -> !isTrashed(volume));
     var found = matches(name, live);
     if (!found.isEmpty()) {
@@ -307,7 +307,8 @@ public final class VolumeNameResolver {
       throw new StorageSystemException.NotFound(
           "%s on %s is %s".formatted(HumanFormat.sanitize(name), systemName(), other.get()));
     }
-    throw notFound(noun, name, inventory.volumes().stream().filter(live).flatMap(this::suggestionNames));
+    throw notFound(
+        noun, name, inventory.volumes().stream().filter(live).flatMap(this::suggestionNames));
   }
 
   private Optional<String> describeMismatch(String name, String noun) {
@@ -454,7 +455,8 @@ public final class VolumeNameResolver {
             .map(address -> "did you mean %s?".formatted(address.quoted()))
             .orElseGet(() -> listingHint(noun, others));
     return new StorageSystemException.NotFound(
-        "%s %s does not exist on %s; %s".formatted(noun, HumanFormat.sanitize(name), systemName(), hint));
+        "%s %s does not exist on %s; %s"
+            .formatted(noun, HumanFormat.sanitize(name), systemName(), hint));
   }
 
   private String listingHint(String noun, List<String> others) {

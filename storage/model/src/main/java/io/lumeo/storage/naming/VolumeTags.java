@@ -106,7 +106,7 @@ public final class VolumeTags {
   /// The tag of an incomplete copy, which records its base.
   ///
   /// @param base the base's UUID on the source, its own UUID if it is not a copy, or null if the
-  ///     copy started empty
+  ///   copy started empty
   public static String incompleteCopy(@Nullable String base) {
     return INCOMPLETE_COPY + (base == null ? NO_BASE : base);
   }

@@ -142,7 +142,7 @@ public sealed interface Change {
   /// @param keyFile the host path of its encryption key; null for no encryption
   /// @param quotaBytes the maximum pool space that it may use; null or 0 for no limit
   /// @param externalOrigin the absolute path of a file or device that backs its unwritten ranges,
-  ///     or null
+  ///   or null
   /// @param options values of the pool's [io.lumeo.storage.PoolTraits#volumeOptions], by name
   record CreateVolume(
       String pool,
@@ -197,7 +197,7 @@ public sealed interface Change {
   /// @param pool the UUID of the target thin pool or Lumeo pool
   /// @param sizeBytes its size if there is no base; otherwise it gets the base's size
   /// @param base the UUID of an earlier copy or another read-only snapshot that provides its
-  ///     initial content, or null
+  ///   initial content, or null
   /// @param snapshot the UUID of the source snapshot
   /// @param origin the UUID of the source snapshot's volume
   /// @param createdAt the source snapshot's creation time
@@ -239,7 +239,8 @@ public sealed interface Change {
   ///
   /// @param sizeBytes the new size
   /// @param fileSystem whether to grow its file system too
-  record ExtendVolume(String volume, long sizeBytes, FileSystemResize fileSystem) implements Change {}
+  record ExtendVolume(String volume, long sizeBytes, FileSystemResize fileSystem)
+      implements Change {}
 
   enum FileSystemResize {
     /// Grow the file system too; refused when it is of a type that cannot be grown safely.
@@ -348,7 +349,9 @@ public sealed interface Change {
     public boolean deletes(long device) {
       var arguments = message.strip().split("\\s+", -1);
       try {
-        return arguments.length == 2 && arguments[0].equals("delete") && Long.parseLong(arguments[1]) == device;
+        return arguments.length == 2
+            && arguments[0].equals("delete")
+            && Long.parseLong(arguments[1]) == device;
       } catch (NumberFormatException _) {
         return false; // the pool rejects the message with its own error
       }
@@ -387,7 +390,7 @@ public sealed interface Change {
   /// incomplete group.
   ///
   /// @param onlyFromTrash whether to reject it if the volume has been restored: a remedy may be
-  ///     minutes old when it is applied
+  ///   minutes old when it is applied
   record Delete(String volume, boolean onlyFromTrash) implements Change {
     public Delete(String volume) {
       this(volume, false);

@@ -36,13 +36,14 @@ public final class DataLossWarning {
                   ? "%s will be rolled back to %s, and its current content will be lost"
                       .formatted(volume(inventory, volume), volume(inventory, snapshot))
                   : ("%s will be rolled back to %s; its current content will be kept in"
-                      + " snapshot %s")
+                          + " snapshot %s")
                       .formatted(volume(inventory, volume), volume(inventory, snapshot), safety);
           case Change.RepairPoolMetadata(var pool) ->
               "the metadata of %s will be rebuilt from its readable parts"
                   .formatted(pool(inventory, pool));
           case Change.RestoreGroupMetadata(var group, var backup) ->
-              "the metadata of %s will be replaced by backup %s".formatted(pool(inventory, group), backup);
+              "the metadata of %s will be replaced by backup %s"
+                  .formatted(pool(inventory, group), backup);
           case Change.CreateSnapshot _,
               Change.CreateSnapshots _,
               Change.SetQuota _,

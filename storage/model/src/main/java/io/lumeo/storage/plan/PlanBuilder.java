@@ -1,15 +1,15 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.text.UnitFormat;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.content.CloneBasedInspector;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// every driver. [TrashPlanner] has the rules for deletion. A driver supplies the protected
 /// primitives.
 ///
-/// Volumes are identified by uuid. Methods throw [StorageSystemException] if a rule refuses the change. Not
-/// thread-safe.
+/// Volumes are identified by uuid. Methods throw [StorageSystemException] if a rule refuses the
+/// change. Not thread-safe.
 ///
 /// @param <S> the driver's step
 /// @param <B> the driver's subclass
@@ -96,7 +96,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Runs the driver's own checks before a volume is trashed or deleted.
   ///
-  /// @throws StorageSystemException if it cannot be removed, for example because a client has it open
+  /// @throws StorageSystemException if it cannot be removed, for example because a client has it
+  ///   open
   protected void checkRemovable(String uuid) throws StorageSystemException {}
 
   /// Whether the system keeps the volume in a trash of its own, where its name does not change.
@@ -121,7 +122,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidArgument(
           ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
-              + " '-', not starting with '-'")
+                  + " '-', not starting with '-'")
               .formatted(HumanFormat.sanitize(name)));
     }
   }
@@ -298,7 +299,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Names and tags an empty volume.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  public final NameAndTags newVolume(String name, Collection<String> tags) throws StorageSystemException {
+  public final NameAndTags newVolume(String name, Collection<String> tags)
+      throws StorageSystemException {
     return claim(name, null, null, newTags(tags));
   }
 
@@ -318,7 +320,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   public final NameAndTags newClone(Change.CreateClone change) throws StorageSystemException {
     var tags =
         derivedTags(
-            change.source(), CloneBasedInspector.isInspectionClone(change) ? Set.of() : change.tags());
+            change.source(),
+            CloneBasedInspector.isInspectionClone(change) ? Set.of() : change.tags());
     tags.addAll(change.tags());
     tags.add(VolumeTags.CLONE);
     return claim(change.name(), null, null, tags);
@@ -339,7 +342,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     tags.add(VolumeTags.copy(change.snapshot()));
     tags.add(VolumeTags.created(change.createdAt()));
     tags.add(
-        VolumeTags.incompleteCopy(base == null ? null : VolumeTags.copySourceIn(base.tags()).orElse(base.uuid())));
+        VolumeTags.incompleteCopy(
+            base == null ? null : VolumeTags.copySourceIn(base.tags()).orElse(base.uuid())));
     return claim(change.name(), change.origin(), null, tags);
   }
 
@@ -412,7 +416,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
             .expect("'%s' is released by %s", name, holder);
   }
 
-  final B retag(String title, VolumeRef volume, SortedSet<String> tags) throws StorageSystemException {
+  final B retag(String title, VolumeRef volume, SortedSet<String> tags)
+      throws StorageSystemException {
     update(new VolumeUpdate(title, volume, volume.storedName(), tags));
     return self();
   }
@@ -456,7 +461,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   private Optional<VolumeRef> findConflict(
-      String storedName, @Nullable String owner, @Nullable String renamed) throws StorageSystemException {
+      String storedName, @Nullable String owner, @Nullable String renamed)
+      throws StorageSystemException {
     return claimed.containsKey(storedName)
         ? Optional.of(claimed.get(storedName))
         : findByName(storedName, owner).filter(one -> !one.uuid().equals(renamed));

@@ -6,8 +6,8 @@ import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.PlanJournalEntry.StepState;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -31,7 +31,10 @@ public final class PlanExecutor<S> {
   ///
   /// @param runner a runner whose state was read under the pool's lock
   public PlanExecutor(
-      PlanStepRunner<S> runner, PlanJournal<S> journal, ProgressMonitor progress, PlanJournalEntry<S> entry) {
+      PlanStepRunner<S> runner,
+      PlanJournal<S> journal,
+      ProgressMonitor progress,
+      PlanJournalEntry<S> entry) {
     this.runner = runner;
     this.journal = journal;
     this.progress = progress;
@@ -41,7 +44,8 @@ public final class PlanExecutor<S> {
   /// Runs a new plan.
   ///
   /// @throws PartiallyApplied if a step fails after an irreversible one
-  /// @throws StorageSystemException if a step fails, the plan is cancelled or the journal cannot be written
+  /// @throws StorageSystemException if a step fails, the plan is cancelled or the journal cannot be
+  ///   written
   public PlanOutcome run() throws StorageSystemException {
     journal.write(entry);
     try {
@@ -95,7 +99,8 @@ public final class PlanExecutor<S> {
       if ((applied.contains(i) || (begun && !runner.needsNoUndo(step(i))))
           && !runner.isReversible(step(i))) {
         throw new Refused(
-            "%s cannot be rolled back: step '%s' is irreversible; finish the plan instead".formatted(planLabel(), title(i)));
+            "%s cannot be rolled back: step '%s' is irreversible; finish the plan instead"
+                .formatted(planLabel(), title(i)));
       }
     }
     rollBack(applied);
@@ -185,17 +190,19 @@ public final class PlanExecutor<S> {
   // --- after a failure
 
   /// Undoes the plan or leaves it unfinished, and returns the failure to throw.
-  private StorageSystemException handleFailure(StorageSystemException failure) throws StorageSystemException {
+  private StorageSystemException handleFailure(StorageSystemException failure)
+      throws StorageSystemException {
     runner.refresh();
     var applied = appliedSteps();
     if (applied.stream().anyMatch(i -> !runner.isReversible(step(i)))) {
       if (failure instanceof Cancelled) {
         return new Cancelled(
-            failure.getMessage() + "; the completed steps cannot be rolled back, so finish the plan");
+            failure.getMessage()
+                + "; the completed steps cannot be rolled back, so finish the plan");
       }
       return new PartiallyApplied(
           ("%s is partially applied: %s; the completed steps are kept, and the plan can be"
-              + " finished")
+                  + " finished")
               .formatted(planLabel(), failure.getMessage()),
           failure);
     }

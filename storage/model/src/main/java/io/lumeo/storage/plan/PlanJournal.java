@@ -62,7 +62,7 @@ public final class PlanJournal<S> {
     } catch (IOException e) {
       throw new CommandFailed(
           ("the journal in %s cannot be written, so nothing is changed: %s; free space"
-              + " there or repair the disk")
+                  + " there or repair the disk")
               .formatted(dir, e.getMessage()),
           e);
     }
@@ -124,7 +124,7 @@ public final class PlanJournal<S> {
     } catch (StorageException.Denied foreign) {
       throw new Denied(
           ("plan %s can be finished or undone only by the user who started it, or by that"
-              + " user's server: %s")
+                  + " user's server: %s")
               .formatted(id, foreign.getMessage()));
     } catch (IOException e) {
       throw unreadable(e);
@@ -146,7 +146,7 @@ public final class PlanJournal<S> {
     } catch (InvalidJsonException | RuntimeException e) {
       throw new CommandFailed(
           ("the journal entry %s of an unfinished plan cannot be read: %s; check the"
-              + " system, then move the file away")
+                  + " system, then move the file away")
               .formatted(dir.resolve(name), HumanFormat.sanitize(String.valueOf(e.getMessage()))),
           e);
     }

@@ -2,8 +2,8 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordReader;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.json.JsonRecordReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,7 +16,8 @@ import java.util.Map;
 /// @param <S> the driver's step type
 /// @param states the state of each step
 /// @param ending a description of the outcome; empty while the plan is unfinished
-public record PlanJournalEntry<S>(ExecutablePlan<S> draft, Instant begunAt, List<StepState> states, String ending) {
+public record PlanJournalEntry<S>(
+    ExecutablePlan<S> draft, Instant begunAt, List<StepState> states, String ending) {
 
   /// The file format version. Increment it when a record in the journal changes its components.
   private static final int VERSION = 3;
@@ -58,7 +59,9 @@ public record PlanJournalEntry<S>(ExecutablePlan<S> draft, Instant begunAt, List
           "it has version %d, not %d; finish it with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
-    var entry = (PlanJournalEntry<S>) new JsonRecordReader(true, step).readObject(fields, PlanJournalEntry.class);
+    var entry =
+        (PlanJournalEntry<S>)
+            new JsonRecordReader(true, step).readObject(fields, PlanJournalEntry.class);
     if (!PlanId.isValid(entry.id())) { // it becomes the name of a file
       throw new InvalidJsonException("'%s' is not a plan id".formatted(entry.id()));
     }

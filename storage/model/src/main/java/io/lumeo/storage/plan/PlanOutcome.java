@@ -32,7 +32,8 @@ public record PlanOutcome(
 
   /// The outcome of resuming or undoing a plan that had already finished.
   public static PlanOutcome alreadyFinished(String plan) {
-    return new PlanOutcome(plan, Result.UNCHANGED, List.of(), List.of("the plan has already finished"), List.of());
+    return new PlanOutcome(
+        plan, Result.UNCHANGED, List.of(), List.of("the plan has already finished"), List.of());
   }
 
   /// A copy with an additional effect.

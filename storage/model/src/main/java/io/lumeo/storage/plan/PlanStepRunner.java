@@ -94,7 +94,7 @@ public interface PlanStepRunner<S> {
   /// Checks the result after the last step.
   ///
   /// @return the damage that the steps caused, if any. The plan then fails without a rollback, so
-  ///     that a safety snapshot is kept
+  ///   that a safety snapshot is kept
   /// @throws StorageSystemException if the check cannot be run
   default Optional<String> checkForDamage() throws StorageSystemException {
     return Optional.empty();

@@ -51,7 +51,8 @@ public record PlanView(
 
   /// A copy that shows the plan as fully applied.
   public PlanView appliedAt(Instant begun) {
-    return JsonRecordMapper.with(this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
+    return JsonRecordMapper.with(
+        this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
   }
 
   private static PlanView of(

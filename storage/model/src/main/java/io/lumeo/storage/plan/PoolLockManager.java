@@ -62,7 +62,8 @@ public final class PoolLockManager {
   }
 
   /// A held lock, released by closing it.
-  public record HeldLock(ReentrantLock queue, FileChannel channel, Path file) implements AutoCloseable {
+  public record HeldLock(ReentrantLock queue, FileChannel channel, Path file)
+      implements AutoCloseable {
     @Override
     public void close() throws CommandFailed {
       try {
@@ -120,7 +121,8 @@ public final class PoolLockManager {
   ///
   /// @return empty if another thread or process holds it
   /// @throws CommandFailed if the lock file cannot be opened
-  public Optional<HeldLock> tryAcquire(String uuid, String description) throws StorageSystemException {
+  public Optional<HeldLock> tryAcquire(String uuid, String description)
+      throws StorageSystemException {
     var queue = queues.computeIfAbsent(uuid, _ -> new ReentrantLock(true));
     if (!queue.tryLock()) {
       return Optional.empty();
@@ -163,7 +165,8 @@ public final class PoolLockManager {
     }
   }
 
-  private HeldLock lockFile(ReentrantLock queue, String uuid, String description) throws StorageSystemException {
+  private HeldLock lockFile(ReentrantLock queue, String uuid, String description)
+      throws StorageSystemException {
     var name = uuid + SUFFIX;
     try (var trusted = TrustedDirectory.openOrCreateForOwner(directory)) {
       var file = directory.toRealPath().resolve(name);
@@ -184,7 +187,8 @@ public final class PoolLockManager {
     }
   }
 
-  private static FileChannel lock(FileChannel channel, String description) throws IOException, Busy {
+  private static FileChannel lock(FileChannel channel, String description)
+      throws IOException, Busy {
     try {
       if (!tryLock(channel)) {
         var holder = Channels.newInputStream(channel).readNBytes(MAX_PID_LENGTH);
@@ -201,7 +205,8 @@ public final class PoolLockManager {
 
   private static Busy busy(String description, String process) {
     return new Busy(
-        "%s is being changed by process %s; wait until it has finished".formatted(description, process));
+        "%s is being changed by process %s; wait until it has finished"
+            .formatted(description, process));
   }
 
   private static boolean tryLock(FileChannel channel) throws IOException {

@@ -20,7 +20,8 @@ public record SizeDiff(SortedMap<String, Long> before, SortedMap<String, Long> a
   }
 
   /// Keeps only the entries that differ.
-  public static SizeDiff between(SortedMap<String, Long> oldValues, SortedMap<String, Long> newValues) {
+  public static SizeDiff between(
+      SortedMap<String, Long> oldValues, SortedMap<String, Long> newValues) {
     var before = new TreeMap<>(oldValues);
     before.entrySet().removeAll(newValues.entrySet());
     var after = new TreeMap<>(newValues);

@@ -23,7 +23,8 @@ public final class StateFileWriter {
   ///
   /// @throws IOException if the directory is untrusted or the file cannot be written
   public static void write(Path file, String text) throws IOException {
-    try (var directory = TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
+    try (var directory =
+            TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
         var channel =
             directory.create(String.valueOf(file.getFileName()), TrustedDirectory.READABLE)) {
       Channels.newOutputStream(channel).write(text.getBytes(UTF_8));

@@ -1,7 +1,7 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.util.SortedSet;
 import java.util.TreeSet;
 

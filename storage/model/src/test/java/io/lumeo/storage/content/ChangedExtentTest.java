@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class ChangedExtentTest {
   @Test
   void aDeltaIsListedByOffsetAndReadBack() {
-    var delta = new SnapshotDelta(List.of(new VolumeRange(1024, 512)), List.of(new VolumeRange(0, 512)));
+    var delta =
+        new SnapshotDelta(List.of(new VolumeRange(1024, 512)), List.of(new VolumeRange(0, 512)));
 
     var listed = ChangedExtent.of(delta);
 

@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryTest;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.storage.plan.PoolLockManager;
-import io.lumeo.storage.plan.PlanOutcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.PoolLockManager;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -69,7 +69,8 @@ class CloneBasedInspectorTest {
     assertThat(CloneBasedInspector.isLeftover(leftover)).isTrue();
     inspector.removeLeftover(leftover);
     assertThat(cleaned).containsExactly(ID.text());
-    assertThat(inspector.removeLeftover(leftover)).isEqualTo(PlanOutcome.alreadyFinished(ID.text()));
+    assertThat(inspector.removeLeftover(leftover))
+        .isEqualTo(PlanOutcome.alreadyFinished(ID.text()));
   }
 
   private CloneBasedInspector inspector(CloneBasedInspector.CloneViewer viewer) {

@@ -8,8 +8,10 @@ import org.junit.jupiter.api.Test;
 class SnapshotDeltaTest {
   @Test
   void aSectorThatHasChangedInPartIsWritten() {
-    var written = List.of(new VolumeRange(100, 512), new VolumeRange(700, 10), new VolumeRange(8000, 10));
-    var emptied = List.of(new VolumeRange(1000, 2100), new VolumeRange(4100, 10), new VolumeRange(5120, 512));
+    var written =
+        List.of(new VolumeRange(100, 512), new VolumeRange(700, 10), new VolumeRange(8000, 10));
+    var emptied =
+        List.of(new VolumeRange(1000, 2100), new VolumeRange(4100, 10), new VolumeRange(5120, 512));
 
     assertThat(new SnapshotDelta(written, emptied).alignedToSectors(8100))
         .isEqualTo(
@@ -24,7 +26,8 @@ class SnapshotDeltaTest {
 
   @Test
   void wholeSectorsStayAsTheyAre() {
-    var delta = new SnapshotDelta(List.of(new VolumeRange(512, 1024)), List.of(new VolumeRange(1536, 512)));
+    var delta =
+        new SnapshotDelta(List.of(new VolumeRange(512, 1024)), List.of(new VolumeRange(1536, 512)));
 
     assertThat(delta.alignedToSectors(4096)).isEqualTo(delta);
   }

@@ -8,17 +8,17 @@ import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.SnapshotNamingRules;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
@@ -86,7 +86,9 @@ public class RemedyAdvisorTest {
             "b", new SnapshotSpace("b", 30 * MIB, 0),
             "newest", new SnapshotSpace("newest", 90 * MIB, 0));
     assertThat(
-            new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of()).withSnapshotSpace(spaces).freeSpace(THIN))
+            new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of())
+                .withSnapshotSpace(spaces)
+                .freeSpace(THIN))
         .extracting(ChangeRemedyConverter::toChange)
         .containsExactly(
             new Change.ExtendPoolData("thin", 1200 * MIB),
@@ -98,7 +100,8 @@ public class RemedyAdvisorTest {
   void suggestsPurgingTheLargestTrashItem() {
     var volumes =
         Stream.of("a", "b")
-            .map(name -> thin(name, "web", 1).withTags(new TreeSet<>(Set.of(VolumeTags.trash(name)))))
+            .map(name ->
+                thin(name, "web", 1).withTags(new TreeSet<>(Set.of(VolumeTags.trash(name)))))
             .toList();
     var inventory =
         new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
@@ -138,7 +141,8 @@ public class RemedyAdvisorTest {
           .endsWith("measure-trash --host db1 # read-only")
           .noneMatch(line -> line.contains("purge-from-trash"));
     }
-    var small = JsonRecordMapper.with(trashed("small", null), "data", new SpaceUsage(500 * MIB, MIB));
+    var small =
+        JsonRecordMapper.with(trashed("small", null), "data", new SpaceUsage(500 * MIB, MIB));
     assertThat(adviceOn(clone, small)).endsWith("purge-from-trash db1:vg/small");
   }
 
@@ -158,7 +162,8 @@ public class RemedyAdvisorTest {
   }
 
   private static Volume holdingAlone(Volume volume, long bytes) {
-    return JsonRecordMapper.with(volume, "attributes", new Volume.Attributes(null, null, null, bytes));
+    return JsonRecordMapper.with(
+        volume, "attributes", new Volume.Attributes(null, null, null, bytes));
   }
 
   private static List<String> adviceOn(Volume... volumes) {
@@ -201,7 +206,9 @@ public class RemedyAdvisorTest {
         true,
         false,
         false,
-        origin == null ? new FileSystemInfo("ext4", null, "/srv", new SpaceUsage(500 * MIB, MIB)) : null,
+        origin == null
+            ? new FileSystemInfo("ext4", null, "/srv", new SpaceUsage(500 * MIB, MIB))
+            : null,
         HealthStatus.ok(),
         Set.of(StorageCapability.TRIM));
   }
@@ -260,9 +267,12 @@ public class RemedyAdvisorTest {
         "extend-pool-data own 1200M --sudo",
         "Delete with --now to bypass the trash and free space immediately.");
     says(
-        accepting.extendFullResource(pool("own", OWN.traits(), HealthStatus.State.OUT_OF_SPACE, 16)),
+        accepting.extendFullResource(
+            pool("own", OWN.traits(), HealthStatus.State.OUT_OF_SPACE, 16)),
         "extend-pool-metadata own 32M --sudo");
-    assertThat(accepting.extendFullResource(pool("thin", THIN.traits(), HealthStatus.State.READ_ONLY, 1)))
+    assertThat(
+            accepting.extendFullResource(
+                pool("thin", THIN.traits(), HealthStatus.State.READ_ONLY, 1)))
         .isEqualTo(accepting.check(THIN));
     says(accepting.repair(THIN), "repair-lvm-pool vg/thin --sudo");
     assertThat(accepting.repair(OWN).getLast().line()).isEqualTo("check-pool --sudo # read-only");
@@ -276,7 +286,8 @@ public class RemedyAdvisorTest {
             .extendVolume(DATA),
         "resize-volume db1:vg/data 6G --sudo");
     says(
-        new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--dir", "my pool")).extendMetadata(OWN),
+        new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of("--dir", "my pool"))
+            .extendMetadata(OWN),
         "extend-pool-metadata ./my pool:own 32M");
   }
 
@@ -378,7 +389,9 @@ public class RemedyAdvisorTest {
             new Change.RepairPoolMetadata("thin"),
             new Change.Activate("data", true),
             new Change.Maintain("vg", Change.MaintenanceTask.BACKUP))) {
-      assertThat(accepting.propose(change)).map(ChangeRemedyConverter::toChange).containsExactly(change);
+      assertThat(accepting.propose(change))
+          .map(ChangeRemedyConverter::toChange)
+          .containsExactly(change);
     }
   }
 
@@ -426,7 +439,8 @@ public class RemedyAdvisorTest {
             "Check {name}.",
             null,
             Remedy.manual("Add a disk to {name}."));
-    return new PoolTraits("pool", thin, true, null, thin, null, SnapshotNamingRules.DEFAULT, remedies);
+    return new PoolTraits(
+        "pool", thin, true, null, thin, null, SnapshotNamingRules.DEFAULT, remedies);
   }
 
   private static PoolTraits ownTraits() {
@@ -445,7 +459,8 @@ public class RemedyAdvisorTest {
             Remedy.manual("Free some space on the file system that holds the files of {name}.")));
   }
 
-  private static Pool pool(String name, PoolTraits traits, HealthStatus.State state, long metadataMib) {
+  private static Pool pool(
+      String name, PoolTraits traits, HealthStatus.State state, long metadataMib) {
     return new Pool(
         name,
         name,
@@ -461,7 +476,8 @@ public class RemedyAdvisorTest {
         Set.of());
   }
 
-  private static Volume volume(String name, Volume.Kind kind, HealthStatus.State state, String... tags) {
+  private static Volume volume(
+      String name, Volume.Kind kind, HealthStatus.State state, String... tags) {
     return new Volume(
         name,
         name,

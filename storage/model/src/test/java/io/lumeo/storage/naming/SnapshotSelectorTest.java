@@ -60,7 +60,11 @@ class SnapshotSelectorTest {
   void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageSystemException {
     var mail = volume("mail", null, "2026-03-01T00:00:00Z");
     var aliased =
-        volume("monday+1", "mail", "2026-03-02T00:00:00Z", SnapshotAliasMapper.TAG + "monday+1/monday")
+        volume(
+                "monday+1",
+                "mail",
+                "2026-03-02T00:00:00Z",
+                SnapshotAliasMapper.TAG + "monday+1/monday")
             .resolveAlias();
     var names = InventoryTest.names(PHOTOS, mail, MONDAY, aliased);
 

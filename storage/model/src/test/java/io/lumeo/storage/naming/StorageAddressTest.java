@@ -18,7 +18,9 @@ class StorageAddressTest {
   }
 
   private static void assertParts(String text, String system, String path) {
-    assertThat(StorageAddress.parse(text)).isEqualTo(new StorageAddress(system, path)).hasToString(text);
+    assertThat(StorageAddress.parse(text))
+        .isEqualTo(new StorageAddress(system, path))
+        .hasToString(text);
   }
 
   @Test

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Instant;
@@ -27,7 +27,9 @@ class VolumeTagsTest {
   @Test
   void listingsOmitInternalTags() {
     var copy = VolumeTags.copy("u-1");
-    assertThat(VolumeTags.forDisplay(tags("web", VolumeTags.hold("anna"), copy, VolumeTags.origin("u-2"))))
+    assertThat(
+            VolumeTags.forDisplay(
+                tags("web", VolumeTags.hold("anna"), copy, VolumeTags.origin("u-2"))))
         .containsExactly("web", "held by anna");
     assertThat(VolumeTags.describe(tags("web", copy))).isEqualTo("the tags web");
   }
@@ -57,7 +59,9 @@ class VolumeTagsTest {
     assertThat(VolumeTags.foreignInstallation("3f2a", tags)).isEmpty();
     assertThat(VolumeTags.scopedTo("3f2a", tags)).isEqualTo(tags);
     assertThat(VolumeTags.foreignInstallation("77b0", tags)).contains("3f2a");
-    assertThat(VolumeTags.scopedTo("77b0", tags)).contains("lumeo.policy=web@3f2a", "mine").hasSize(3);
+    assertThat(VolumeTags.scopedTo("77b0", tags))
+        .contains("lumeo.policy=web@3f2a", "mine")
+        .hasSize(3);
     assertThat(VolumeTags.scopedTo("77b0", tags("lumeo.policy=web")))
         .as("made before installations had ids")
         .containsExactly("lumeo.policy=web");
@@ -68,7 +72,8 @@ class VolumeTagsTest {
     assertThatThrownBy(() -> VolumeTags.checkNotReserved(tags("a", VolumeTags.MANAGED)))
         .isInstanceOf(StorageSystemException.Refused.class)
         .hasMessageContaining("the tag lumeo.managed is reserved by Lumeo");
-    assertThatCode(() -> VolumeTags.checkForNewVolume(tags("a", VolumeTags.MANAGED))).doesNotThrowAnyException();
+    assertThatCode(() -> VolumeTags.checkForNewVolume(tags("a", VolumeTags.MANAGED)))
+        .doesNotThrowAnyException();
     assertThat(VolumeTags.withoutReserved(tags("a", VolumeTags.CLONE, "lumeo.policy=web")))
         .containsExactlyInAnyOrder("a", "lumeo.policy=web");
     assertThatThrownBy(() -> VolumeTags.checkNotHeld("vg/s", tags("lumeo.hold=ada")))
@@ -96,7 +101,8 @@ class VolumeTagsTest {
             null,
             HealthStatus.ok(),
             Set.of(StorageCapability.TRIM));
-    var changed = volume.withTags(tags("b")).withUsage(new SpaceUsage(1 << 20, 8192), HealthStatus.ok());
+    var changed =
+        volume.withTags(tags("b")).withUsage(new SpaceUsage(1 << 20, 8192), HealthStatus.ok());
     assertThat(changed.tags()).containsExactly("b");
     assertThat(changed.data()).isEqualTo(new SpaceUsage(1 << 20, 8192));
     assertThat(changed.withTags(volume.tags()).withUsage(volume.data(), volume.health()))

@@ -2,8 +2,8 @@ package io.lumeo.storage.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.SpellingSuggester;
 import io.lumeo.storage.Inventory;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,13 +38,15 @@ class DataLossWarningTest {
             "the metadata of p will be rebuilt from its readable parts",
             new Change.RestoreGroupMetadata("g", "b"),
             "the metadata of g will be replaced by backup b");
-    losses.forEach((change, candidates) -> assertThat(DataLossWarning.of(change, GONE)).contains(candidates));
+    losses.forEach(
+        (change, candidates) -> assertThat(DataLossWarning.of(change, GONE)).contains(candidates));
   }
 
   @Test
   void additiveAndReversibleChangesHaveNoWarning() {
     assertThat(DataLossWarning.of(new Change.Lock("v"), GONE)).isEmpty();
-    assertThat(DataLossWarning.of(new Change.SendPoolMessage("p", "create_thin 7"), GONE)).isEmpty();
+    assertThat(DataLossWarning.of(new Change.SendPoolMessage("p", "create_thin 7"), GONE))
+        .isEmpty();
     assertThat(DataLossWarning.of(new Change.Trim("v"), GONE)).isEmpty();
   }
 

@@ -40,7 +40,7 @@ class IncompleteCopyValidatorTest {
                 new Change.Trash("v", Duration.ZERO),
                 new Change.Purge("v"),
                 new Change.Delete("v")))
-        .allSatisfy(
-            change -> assertThat(IncompleteCopyValidator.usedBy(change)).doesNotContain(change.subject()));
+        .allSatisfy(change ->
+            assertThat(IncompleteCopyValidator.usedBy(change)).doesNotContain(change.subject()));
   }
 }

@@ -9,8 +9,8 @@ import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.ExportNameResolver;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -43,7 +43,8 @@ class PlanBuilderTest {
     var second = snapshot("b", name);
     assertThat(second.name()).isEqualTo(name);
     assertThat(second.storedName()).hasSize(29);
-    assertThat(SnapshotAliasMapper.nameOf("renamed+outside", second.tags())).isEqualTo("renamed+outside");
+    assertThat(SnapshotAliasMapper.nameOf("renamed+outside", second.tags()))
+        .isEqualTo("renamed+outside");
     stored.remove("id-a" + name);
     assertThatThrownBy(() -> snapshot("b", name)).isInstanceOf(AlreadyExists.class);
   }
@@ -72,7 +73,11 @@ class PlanBuilderTest {
   @Test
   void aCloneInheritsTheSectorSize() throws StorageSystemException {
     assertThat(new Builder().newClone(new Change.CreateClone("a", "c", true, tags())).tags())
-        .contains(VolumeTags.CLONE, VolumeTags.MANAGED, VolumeTags.origin("a"), VolumeTags.sectorSize(4096));
+        .contains(
+            VolumeTags.CLONE,
+            VolumeTags.MANAGED,
+            VolumeTags.origin("a"),
+            VolumeTags.sectorSize(4096));
   }
 
   @Test

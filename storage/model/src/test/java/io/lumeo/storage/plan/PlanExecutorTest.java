@@ -10,8 +10,8 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.TimedOut;
-import io.lumeo.storage.plan.PlanOutcome.Result;
 import io.lumeo.storage.plan.PlanJournalEntry.StepState;
+import io.lumeo.storage.plan.PlanOutcome.Result;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,7 +102,8 @@ class PlanExecutorTest {
     }
 
     @Override
-    public void run(FakeStep step, ProgressMonitor progress) throws StepFailedException, StorageSystemException {
+    public void run(FakeStep step, ProgressMonitor progress)
+        throws StepFailedException, StorageSystemException {
       if (step.text().equals(failing)) {
         items.add("half " + step.text());
         throw new StepFailedException(new CommandFailed("no " + step.text()));
@@ -160,7 +161,8 @@ class PlanExecutorTest {
                 .toList(),
             List.of("it is longer"),
             List.of("n"));
-    return PlanJournalEntry.begin(new ExecutablePlan<>(plan, new TreeSet<>(Set.of("v")), List.of(steps)), NOW);
+    return PlanJournalEntry.begin(
+        new ExecutablePlan<>(plan, new TreeSet<>(Set.of("v")), List.of(steps)), NOW);
   }
 
   private PlanExecutor<FakeStep> execution(PlanJournalEntry<FakeStep> entry) {
@@ -177,7 +179,8 @@ class PlanExecutorTest {
 
   @Test
   void runsStepsInOrderAndReportsTheOutcome() throws StorageSystemException {
-    var outcome = execution(entry(new FakeStep("kept", Kind.BACKUP), plain("a"), irreversible("b"))).run();
+    var outcome =
+        execution(entry(new FakeStep("kept", Kind.BACKUP), plain("a"), irreversible("b"))).run();
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(outcome.volumes()).containsExactly("made", "v");
     assertThat(outcome.effects()).containsExactly("it is longer", "there are more words");
@@ -258,13 +261,17 @@ class PlanExecutorTest {
     var wanted = new Change.RollBack("v", "s", true, "safety");
     shelf.items.add("safety");
     var begun = entry(wanted, plain("safety"), irreversible("merge"), plain("rest"));
-    var outcome = execution(begun.withState(0, StepState.DONE).withState(1, StepState.BEGUN)).resume();
+    var outcome =
+        execution(begun.withState(0, StepState.DONE).withState(1, StepState.BEGUN)).resume();
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(outcome.effects()).singleElement().asString().contains("overwrite newer data");
     assertThat(shelf.items).isEmpty();
 
     shelf.items.addAll(List.of("safety", "merge"));
-    assertThat(execution(begun.withState(0, StepState.DONE).withState(1, StepState.BEGUN)).resume().result())
+    assertThat(
+            execution(begun.withState(0, StepState.DONE).withState(1, StepState.BEGUN))
+                .resume()
+                .result())
         .as("what has been merged cannot be taken back")
         .isEqualTo(Result.DONE);
     assertThat(shelf.items).contains("rest");
@@ -273,14 +280,16 @@ class PlanExecutorTest {
   @Test
   void resumeHandlesADeletedTarget() throws StorageSystemException {
     shelf.emptied = true;
-    var outcome = execution(entry(irreversible("a"), plain("b")).withState(0, StepState.DONE)).resume();
+    var outcome =
+        execution(entry(irreversible("a"), plain("b")).withState(0, StepState.DONE)).resume();
     assertThat(outcome.effects()).containsExactly("its target no longer exists");
   }
 
   @Test
   void undoRunsInReverseOrder() throws StorageSystemException {
     shelf.items.addAll(List.of("a", "b"));
-    var begun = entry(plain("a"), plain("b")).withState(0, StepState.DONE).withState(1, StepState.BEGUN);
+    var begun =
+        entry(plain("a"), plain("b")).withState(0, StepState.DONE).withState(1, StepState.BEGUN);
     var outcome = execution(begun).undo();
     assertThat(outcome.effects()).containsExactly("the plan was rolled back");
     assertThat(shelf.items).isEmpty();

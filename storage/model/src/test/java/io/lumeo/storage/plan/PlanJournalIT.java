@@ -53,7 +53,8 @@ class PlanJournalIT {
     assertThatThrownBy(() -> journal.loadForResume(id(1)))
         .isInstanceOf(StorageSystemException.Denied.class)
         .hasMessageContainingAll("the user who started it", "belongs to user " + SERVER);
-    assertThatThrownBy(() -> journal.loadForResume(id(2))).hasMessageContaining("writable by other users");
+    assertThatThrownBy(() -> journal.loadForResume(id(2)))
+        .hasMessageContaining("writable by other users");
     assertThat(journal.loadForResume(id(3))).contains(entry(3));
     assertThat(Files.getAttribute(directory.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
   }
@@ -67,6 +68,7 @@ class PlanJournalIT {
     assertThat(secret).hasBinaryContent(entry(1).encode());
 
     Files.createSymbolicLink(directory.resolve(id(1) + ".json"), secret);
-    assertThatThrownBy(() -> journal(directory).loadForResume(id(1))).hasMessageContaining("is a link");
+    assertThatThrownBy(() -> journal(directory).loadForResume(id(1)))
+        .hasMessageContaining("is a link");
   }
 }

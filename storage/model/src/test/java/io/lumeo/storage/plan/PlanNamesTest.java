@@ -38,7 +38,8 @@ class PlanNamesTest {
     assertThat(new Ulid(first).next().text()).isEqualTo("01KDVDNA00" + "0".repeat(13) + "200");
     assertThat(new Ulid(first).next().next().text()).endsWith("201");
     assertThat(new Ulid(first).timestamp()).isEqualTo(Instant.parse("2026-01-01T00:00:00Z"));
-    assertThat(Ulid.generate(Instant.ofEpochMilli(-7), new Random(1)).timestamp()).isEqualTo(Instant.EPOCH);
+    assertThat(Ulid.generate(Instant.ofEpochMilli(-7), new Random(1)).timestamp())
+        .isEqualTo(Instant.EPOCH);
     assertThatThrownBy(() -> new Ulid("mine")).hasMessageContaining("not a ULID");
   }
 
@@ -57,7 +58,8 @@ class PlanNamesTest {
     assertThat(HumanFormat.bytes(512)).isEqualTo("512 B");
     assertThat(HumanFormat.bytes(44L << 20)).isEqualTo("44 MiB");
     assertThat(HumanFormat.bytes(3L << 29)).isEqualTo("1.5 GiB");
-    assertThat(HumanFormat.sanitize("a\u001b[31m\nb" + "x".repeat(100))).doesNotContain("\n", "\u001b");
+    assertThat(HumanFormat.sanitize("a\u001b[31m\nb" + "x".repeat(100)))
+        .doesNotContain("\n", "\u001b");
   }
 
   @Test
@@ -87,7 +89,8 @@ class PlanNamesTest {
   void rejectsReservedTags() {
     assertThatCode(() -> VolumeTags.checkNotReserved(List.of("lumeo.policy=daily", "mine")))
         .doesNotThrowAnyException();
-    for (var tag : List.of(VolumeTags.MANAGED, VolumeTags.VERIFY, VolumeTags.origin("u"), "lumeo.run=x")) {
+    for (var tag :
+        List.of(VolumeTags.MANAGED, VolumeTags.VERIFY, VolumeTags.origin("u"), "lumeo.run=x")) {
       assertThatThrownBy(() -> VolumeTags.checkNotReserved(List.of("mine", tag)))
           .isInstanceOf(Refused.class)
           .hasMessageContaining(tag);

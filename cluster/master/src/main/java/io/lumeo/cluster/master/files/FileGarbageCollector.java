@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import java.lang.System.Logger;
@@ -86,7 +86,8 @@ final class FileGarbageCollector {
     if (page == null) {
       return ClusterFutures.done();
     }
-    var step = page.due() ? propose(new FileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
+    var step =
+        page.due() ? propose(new FileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
     var rest = new CompletableFuture<Ack>();
     // Completes in a new task, because chaining thousands of pages could overflow the stack.
     term.onComplete(
@@ -152,7 +153,8 @@ final class FileGarbageCollector {
   private CompletableFuture<Ack> propose(FileChange change) {
     return ClusterFutures.recover(
         term.commit(new MetadataCommand.ChangeFiles(0, change, term.loop().now())),
-        failure -> failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
+        failure ->
+            failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }
 
   private FileMetadataView files() {

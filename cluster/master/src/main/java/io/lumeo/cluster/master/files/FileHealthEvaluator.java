@@ -2,12 +2,12 @@ package io.lumeo.cluster.master.files;
 
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileHealth.State;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -39,7 +39,8 @@ final class FileHealthEvaluator {
     var missing = new ArrayList<Long>();
     for (var part : files.bytesBySegment(file.id()).entrySet()) {
       var segmentHealth =
-          segments.computeIfAbsent(part.getKey(), id -> evaluateSegment(files.segment(id).orElseThrow()));
+          segments.computeIfAbsent(
+              part.getKey(), id -> evaluateSegment(files.segment(id).orElseThrow()));
       worst = Collections.max(List.of(worst, segmentHealth.state()));
       erasureCodedBytes += segmentHealth.erasureCoded() ? part.getValue() : 0;
       lostBytes += segmentHealth.state() == State.UNAVAILABLE ? part.getValue() : 0;

@@ -7,14 +7,14 @@ import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.FileMetadataView;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,7 +31,8 @@ public final class FileRequestHandler {
   private final ErasureCodingScheduler erasureCoding;
   private final ReplicaRepairer repairer;
 
-  public FileRequestHandler(LeaderTerm term, ErasureCodingScheduler erasureCoding, ReplicaRepairer repairer) {
+  public FileRequestHandler(
+      LeaderTerm term, ErasureCodingScheduler erasureCoding, ReplicaRepairer repairer) {
     this.term = term;
     this.erasureCoding = erasureCoding;
     this.repairer = repairer;
@@ -67,14 +68,21 @@ public final class FileRequestHandler {
       case FileRequest.ListUnhealthyFiles(var after) ->
           read(files -> new FileHealthEvaluator(files, repairer).listUnhealthy(after));
       case FileRequest.GetErasureCodingStatus _ ->
-          read(_ -> term.state().stripes().status(ClusterStatusBuilder.countByReason(erasureCoding.waitReasons())));
+          read(_ ->
+              term.state()
+                  .stripes()
+                  .status(ClusterStatusBuilder.countByReason(erasureCoding.waitReasons())));
       case FileRequest.SealForEncoding _ -> collector.sealForEncoding();
       case FileRequest.RepairFragment(var pid) -> repairer.repairFragment(pid);
-      case FileRequest.AllocateSegment take -> allocator.allocateForWrite(take).thenApply(FileRequest.SegmentAssignment::new);
+      case FileRequest.AllocateSegment take ->
+          allocator.allocateForWrite(take).thenApply(FileRequest.SegmentAssignment::new);
       case FileRequest.BeginAppend(var id) -> read(files -> beginAppend(files, id));
-      case FileRequest.RenewPendingUploads(var pendingUploads) -> collector.renewUploads(pendingUploads);
-      case FileRequest.Collect _ -> collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));
-      case FileRequest.ClaimSparseSegment _ -> completedFuture(new FileRequest.SegmentAssignment(allocator.claimForCompaction()));
+      case FileRequest.RenewPendingUploads(var pendingUploads) ->
+          collector.renewUploads(pendingUploads);
+      case FileRequest.Collect _ ->
+          collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));
+      case FileRequest.ClaimSparseSegment _ ->
+          completedFuture(new FileRequest.SegmentAssignment(allocator.claimForCompaction()));
       case FileRequest.ListSpans(var id, var from) -> {
         allocator.renewCompactionClaim(id);
         yield read(files -> files.spans(id, from));
@@ -87,7 +95,8 @@ public final class FileRequestHandler {
     return term.propose(new MetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied -> {
           long createdId = applied.pids().getFirst();
-          return new FileRequest.ChangeReply(createdId, at, term.state().files().version(createdId).orElse(null));
+          return new FileRequest.ChangeReply(
+              createdId, at, term.state().files().version(createdId).orElse(null));
         });
   }
 
@@ -96,7 +105,9 @@ public final class FileRequestHandler {
   /// read.
   private CompletableFuture<FileRequest.SpanPage> locate(long version, long position) {
     StateQuery<FileRequest.SpanPage> stateQuery = files -> files.locate(version, position);
-    return term.state().files().version(version).isPresent() ? execute(stateQuery) : read(stateQuery);
+    return term.state().files().version(version).isPresent()
+        ? execute(stateQuery)
+        : read(stateQuery);
   }
 
   private FileSegment beginAppend(FileMetadataView files, long id) throws ClusterException {

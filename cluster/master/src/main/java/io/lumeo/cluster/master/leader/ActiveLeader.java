@@ -5,32 +5,33 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.files.FileRequestHandler;
 import io.lumeo.cluster.master.lease.DrainCoordinator;
-import io.lumeo.cluster.master.lease.ReplicaFencer;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.lease.ExtentOpenBarrier;
-import io.lumeo.cluster.master.lease.LeaseManager;
 import io.lumeo.cluster.master.lease.ExtentOpener;
-import io.lumeo.cluster.master.lease.OutOfSpaceHandler;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
+import io.lumeo.cluster.master.lease.GatewayRegistry;
+import io.lumeo.cluster.master.lease.LeaseManager;
+import io.lumeo.cluster.master.lease.OutOfSpaceHandler;
+import io.lumeo.cluster.master.lease.ReplicaFencer;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.master.membership.MaintenanceMonitor;
 import io.lumeo.cluster.master.membership.MembershipManager;
+import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
-import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.master.repair.Rebalancer;
-import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.master.repair.RepairScheduler;
-import io.lumeo.cluster.master.repair.VolumeSalvageService;
+import io.lumeo.cluster.master.repair.ReplicaMover;
+import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.master.repair.ResyncCoordinator;
+import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
-import io.lumeo.cluster.master.restore.OrphanExtentTracker;
 import io.lumeo.cluster.master.restore.MetadataRollbackDetector;
+import io.lumeo.cluster.master.restore.OrphanExtentTracker;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -38,16 +39,15 @@ import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The serving leader for one [LeaderTerm]. It creates the leader's components and routes each request to
-/// one of them.
+/// The serving leader for one [LeaderTerm]. It creates the leader's components and routes each
+/// request to one of them.
 final class ActiveLeader {
   private final LeaderTerm term;
   private final FailureDetector detector;
@@ -114,7 +114,9 @@ final class ActiveLeader {
             scanScheduler,
             backupHandler,
             rebalancer,
-            () -> new ClusterStatusBuilder(settings, term.state(), term.log().status()).buildCurrent(sources));
+            () ->
+                new ClusterStatusBuilder(settings, term.state(), term.log().status())
+                    .buildCurrent(sources));
   }
 
   double heartbeatFailureRatio() {
@@ -134,7 +136,8 @@ final class ActiveLeader {
     };
   }
 
-  private CompletableFuture<? extends Record> handleNode(PeerIdentity from, MasterRequest<?> request) {
+  private CompletableFuture<? extends Record> handleNode(
+      PeerIdentity from, MasterRequest<?> request) {
     return switch (request) {
       case MasterRequest.Heartbeat(var status, var stats) -> heartbeat(from, status, stats);
       case MasterRequest.RenewLeases renew -> renew(renew);
@@ -144,7 +147,9 @@ final class ActiveLeader {
       case MasterRequest.OpenSlot open ->
           leaseManager.require(open.lease()).thenCompose(_ -> extentOpener.open(open));
       case MasterRequest.RelocateExtent relocate ->
-          leaseManager.require(relocate.lease()).thenCompose(_ -> outOfSpaceHandler.relocate(relocate));
+          leaseManager
+              .require(relocate.lease())
+              .thenCompose(_ -> outOfSpaceHandler.relocate(relocate));
       case MasterRequest.CloseExtents close -> extentOpener.close(close);
     };
   }
@@ -159,16 +164,20 @@ final class ActiveLeader {
     }
 
     if (!term.state().isAdmitted(status.node())) {
-      return orphanTracker.admit(status).thenApply(_ -> new MasterRequest.HeartbeatReply(masters()));
+      return orphanTracker
+          .admit(status)
+          .thenApply(_ -> new MasterRequest.HeartbeatReply(masters()));
     }
     detector.onHeartbeat(status, stats);
     // Check for a rollback first, because report processing deletes unknown replicas.
-    term.runInBackground(rollbackDetector.check(status).thenRun(() -> reportManager.onHeartbeat(status)));
+    term.runInBackground(
+        rollbackDetector.check(status).thenRun(() -> reportManager.onHeartbeat(status)));
     return completedFuture(
         new MasterRequest.HeartbeatReply(masters(), term.state().reservedBytes(status.node())));
   }
 
-  private CompletableFuture<MasterRequest.RenewLeasesReply> renew(MasterRequest.RenewLeases request) {
+  private CompletableFuture<MasterRequest.RenewLeasesReply> renew(
+      MasterRequest.RenewLeases request) {
     gatewayRegistry.onHeartbeat(request.status());
     return leaseManager
         .renew(request.leases())
@@ -178,7 +187,10 @@ final class ActiveLeader {
                 masters(),
                 datanodes(node -> !node.up()),
                 datanodes(DatanodeMetadata::throttled),
-                detector.datanodeStats().stream().filter(DatanodeStats::asyncWal).map(DatanodeStats::node).toList()));
+                detector.datanodeStats().stream()
+                    .filter(DatanodeStats::asyncWal)
+                    .map(DatanodeStats::node)
+                    .toList()));
   }
 
   private List<String> masters() {

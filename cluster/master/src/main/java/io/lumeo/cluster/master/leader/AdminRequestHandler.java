@@ -9,14 +9,14 @@ import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +68,8 @@ public final class AdminRequestHandler {
       case AdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
       case AdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
       case AdminRequest.ListExtents list -> read(() -> extents(list));
-      case AdminRequest.ListUnreadableExtents(var volume) -> read(() -> salvageService.listUnreadable(volume));
+      case AdminRequest.ListUnreadableExtents(var volume) ->
+          read(() -> salvageService.listUnreadable(volume));
       case AdminRequest.Salvage salvage -> salvageService.salvage(salvage);
       case AdminRequest.ListChunks list -> read(() -> chunks(list));
       case AdminRequest.GetChunk(var pid) -> read(() -> chunk(pid));
@@ -77,7 +78,9 @@ public final class AdminRequestHandler {
       case AdminRequest.GetStatus _ -> read(status::get);
       case AdminRequest.ScanSpace _ -> scanScheduler.refreshAndScan();
       case AdminRequest.SetSpaceProfile(var replay) ->
-          term.commit(new MetadataCommand.SetProfile(replay ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT));
+          term.commit(
+              new MetadataCommand.SetProfile(
+                  replay ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT));
       case AdminRequest.ScrubNode(var node, var action) -> scrub(node, action);
       case AdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
       case AdminRequest.RemoveNode(var node) -> membership.removeNode(node);
@@ -97,7 +100,8 @@ public final class AdminRequestHandler {
     if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
       return ClusterException.failure(
           Code.INVALID,
-          "the token lifetime must be positive and at most %d days, for example 1h".formatted(MAX_TOKEN_DAYS));
+          "the token lifetime must be positive and at most %d days, for example 1h"
+              .formatted(MAX_TOKEN_DAYS));
     }
     var expires = term.loop().now().plus(token.validFor());
     return term.commit(new MetadataCommand.AddToken(token.secretHash(), token.role(), expires));
@@ -120,8 +124,9 @@ public final class AdminRequestHandler {
     var volume =
         state
             .volume(list.volume())
-            .orElseThrow(
-                () -> new ClusterException(Code.NOT_FOUND, "volume " + list.volume() + " does not exist"));
+            .orElseThrow(() ->
+                new ClusterException(
+                    Code.NOT_FOUND, "volume " + list.volume() + " does not exist"));
     return new AdminRequest.ExtentPage(
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE)));
   }
@@ -139,7 +144,8 @@ public final class AdminRequestHandler {
     return chunk(
         state
             .extent(pid)
-            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "extent " + pid + " does not exist")));
+            .orElseThrow(
+                () -> new ClusterException(Code.NOT_FOUND, "extent " + pid + " does not exist")));
   }
 
   private static AdminRequest.ChunkInfo chunk(ExtentMetadata extent) {

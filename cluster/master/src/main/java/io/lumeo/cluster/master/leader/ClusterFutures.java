@@ -2,8 +2,8 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

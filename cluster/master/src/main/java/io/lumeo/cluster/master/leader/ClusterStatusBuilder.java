@@ -1,16 +1,16 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.Master;
-import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
+import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.master.membership.MaintenanceMonitor;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
-import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.master.repair.Rebalancer;
-import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.master.repair.RepairScheduler;
+import io.lumeo.cluster.master.repair.ReplicaMover;
+import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
@@ -21,8 +21,8 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -59,7 +59,8 @@ public final class ClusterStatusBuilder {
   private List<String> overdue = List.of();
   private List<DatanodeStats> datanodeStats = List.of();
 
-  public ClusterStatusBuilder(Master.Settings settings, ClusterState state, ReplicatedLog.RaftStatus masters) {
+  public ClusterStatusBuilder(
+      Master.Settings settings, ClusterState state, ReplicatedLog.RaftStatus masters) {
     this.settings = settings;
     this.state = state;
     this.masters = masters;
@@ -119,7 +120,8 @@ public final class ClusterStatusBuilder {
     checkZones();
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
-        problems.add(ClusterProblems.maintenanceOverdue(node, MaintenanceMonitor.OVERDUE_AFTER.toHours())));
+        problems.add(
+            ClusterProblems.maintenanceOverdue(node, MaintenanceMonitor.OVERDUE_AFTER.toHours())));
     checkPlacement(leader.rebalancer().placementViolationCount());
     var listed = leader.gatewayRegistry().list();
     listed.stream()
@@ -128,7 +130,8 @@ public final class ClusterStatusBuilder {
     leader.backupHandler().problems().forEach(problems::add);
     var waiting =
         countByReason(
-            Stream.of(repairer.waitReasons(), repair.waitReasons(), leader.rebalancer().waitReasons())
+            Stream.of(
+                    repairer.waitReasons(), repair.waitReasons(), leader.rebalancer().waitReasons())
                 .flatMap(reasons -> reasons));
     return status(
         false,
@@ -242,7 +245,9 @@ public final class ClusterStatusBuilder {
   }
 
   private ClusterStatus status(
-      boolean stale, List<ClusterStatus.GatewayInfo> gateways, ClusterStatus.RepairStatus repairStatus) {
+      boolean stale,
+      List<ClusterStatus.GatewayInfo> gateways,
+      ClusterStatus.RepairStatus repairStatus) {
     return new ClusterStatus(
         settings.clusterUuid(),
         stale,

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.master.leader;
 
-import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ClusterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import java.util.concurrent.CompletableFuture;
 
-/// The role of an elected master during one [LeaderTerm]: serving requests, or first restoring the state
-/// from a backup.
+/// The role of an elected master during one [LeaderTerm]: serving requests, or first restoring the
+/// state from a backup.
 public interface LeaderRole {
   LeaderTerm term();
 

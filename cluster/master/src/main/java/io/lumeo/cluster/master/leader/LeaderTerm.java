@@ -4,18 +4,18 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.RpcTransport;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -126,11 +126,15 @@ public final class LeaderTerm {
     return state
         .node(node)
         .map(found -> call(found.address(), request, timeout))
-        .orElseGet(() -> ClusterException.failure(Code.NOT_FOUND, "datanode " + node + " does not exist"));
+        .orElseGet(
+            () -> ClusterException.failure(Code.NOT_FOUND, "datanode " + node + " does not exist"));
   }
 
   public List<String> addresses(List<String> nodes) {
-    return nodes.stream().flatMap(node -> state.node(node).stream()).map(DatanodeMetadata::address).toList();
+    return nodes.stream()
+        .flatMap(node -> state.node(node).stream())
+        .map(DatanodeMetadata::address)
+        .toList();
   }
 
   // Time
@@ -225,6 +229,9 @@ public final class LeaderTerm {
   /// Ends a chain that no caller awaits. A failure is only logged, because the state that triggered
   /// the work will trigger it again.
   public void runInBackground(CompletableFuture<?> work) {
-    onComplete(work, _ -> {}, failure -> LOG.log(Level.DEBUG, "background task failed; will retry", failure));
+    onComplete(
+        work,
+        _ -> {},
+        failure -> LOG.log(Level.DEBUG, "background task failed; will retry", failure));
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +21,8 @@ import java.util.concurrent.CompletableFuture;
 final class LeadershipVerifier {
   /// A request that a leader serves immediately. A follower of any version rejects it and names its
   /// leader.
-  private static final AdminRequest.ListEnrolledPeers PROBE = new AdminRequest.ListEnrolledPeers(-1);
+  private static final AdminRequest.ListEnrolledPeers PROBE =
+      new AdminRequest.ListEnrolledPeers(-1);
 
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
   private static final Duration FULL_PROBE_INTERVAL = Duration.ofSeconds(5);

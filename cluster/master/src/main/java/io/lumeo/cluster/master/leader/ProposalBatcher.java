@@ -23,7 +23,10 @@ final class ProposalBatcher {
   /// Leaves headroom for the entry's own overhead.
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
 
-  private record Proposal(MetadataCommand command, int bytes, CompletableFuture<MetadataCommandResult.Applied> result) {}
+  private record Proposal(
+      MetadataCommand command,
+      int bytes,
+      CompletableFuture<MetadataCommandResult.Applied> result) {}
 
   private final LeaderTerm term;
   private final Master.Settings settings;
@@ -48,7 +51,7 @@ final class ProposalBatcher {
       return ClusterException.failure(
           Code.INVALID,
           ("the change needs %d bytes, but a log entry is limited to %d; split it into"
-              + " smaller changes")
+                  + " smaller changes")
               .formatted(bytes, MAX_BYTES));
     }
     if (queue.isEmpty()) {
@@ -94,8 +97,10 @@ final class ProposalBatcher {
       var result = batch.get(i).result();
       switch (outcome instanceof MetadataCommandResult.Batch(var each) ? each.get(i) : outcome) {
         case MetadataCommandResult.Applied applied -> result.complete(applied);
-        case MetadataCommandResult.Rejected refused -> result.completeExceptionally(refused.toException());
-        case MetadataCommandResult.Batch nested -> throw new IllegalStateException("unexpected nested batch: " + nested);
+        case MetadataCommandResult.Rejected refused ->
+            result.completeExceptionally(refused.toException());
+        case MetadataCommandResult.Batch nested ->
+            throw new IllegalStateException("unexpected nested batch: " + nested);
       }
     }
     term.signalWaiters();

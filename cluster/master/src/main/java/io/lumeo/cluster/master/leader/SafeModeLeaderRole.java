@@ -12,11 +12,11 @@ import io.lumeo.cluster.metadata.HistoryMarkerStore;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
@@ -25,9 +25,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A leader role that starts the [ActiveLeader] only once the state is known to be current. Until then,
-/// and permanently after a rollback, it stays in safe mode and serves only the requests needed to
-/// diagnose and resolve the problem.
+/// A leader role that starts the [ActiveLeader] only once the state is known to be current. Until
+/// then, and permanently after a rollback, it stays in safe mode and serves only the requests
+/// needed to diagnose and resolve the problem.
 public final class SafeModeLeaderRole implements LeaderRole {
   private final LeaderTerm term;
   private final Master.Settings settings;
@@ -80,7 +80,9 @@ public final class SafeModeLeaderRole implements LeaderRole {
   }
 
   private void startServing() {
-    leader = new ActiveLeader(term, settings, gatewayRegistry, membership, rollbackDetector, duplicateDetector);
+    leader =
+        new ActiveLeader(
+            term, settings, gatewayRegistry, membership, rollbackDetector, duplicateDetector);
     term.signalWaiters();
   }
 
@@ -95,7 +97,8 @@ public final class SafeModeLeaderRole implements LeaderRole {
                   new ClusterStatusBuilder(settings, term.state(), term.log().status())
                       .buildHalted(haltReason(), this::isUp));
       case AdminRequest.ListVolumes list ->
-          term.confirmLeadership().thenApply(_ -> AdminRequestHandler.volumes(term.state(), list, true));
+          term.confirmLeadership()
+              .thenApply(_ -> AdminRequestHandler.volumes(term.state(), list, true));
       case AdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(new EnrollmentService(term).list(known));
       case AdminRequest.Revoke(var peer) -> new EnrollmentService(term).revoke(peer);
@@ -112,7 +115,8 @@ public final class SafeModeLeaderRole implements LeaderRole {
               });
       default ->
           ClusterException.failure(
-              markers.witness().isPresent() ? Code.FAILED : Code.NOT_LEADER, haltReason().message());
+              markers.witness().isPresent() ? Code.FAILED : Code.NOT_LEADER,
+              haltReason().message());
     };
   }
 
@@ -123,19 +127,23 @@ public final class SafeModeLeaderRole implements LeaderRole {
     }
     return completedFuture(
         new MasterRequest.HeartbeatReply(
-            term.log().status().members().stream().map(ReplicatedLog.RaftMember::address).toList()));
+            term.log().status().members().stream()
+                .map(ReplicatedLog.RaftMember::address)
+                .toList()));
   }
 
   private boolean isUp(String datanode) {
     var lastHeartbeatNanos = heartbeatNanos.get(datanode);
-    return lastHeartbeatNanos != null && !term.hasElapsed(term.timings().suspect(), lastHeartbeatNanos);
+    return lastHeartbeatNanos != null
+        && !term.hasElapsed(term.timings().suspect(), lastHeartbeatNanos);
   }
 
   private Problem haltReason() {
     return markers
         .witness()
         .map(ClusterProblems::rollbackDetected)
-        .orElseGet(
-            () -> ClusterProblems.historyUnconfirmed(String.join(", ", rollbackDetector.pendingDatanodes())));
+        .orElseGet(() ->
+            ClusterProblems.historyUnconfirmed(
+                String.join(", ", rollbackDetector.pendingDatanodes())));
   }
 }

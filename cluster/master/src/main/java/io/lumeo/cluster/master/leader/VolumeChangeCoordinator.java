@@ -5,13 +5,13 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.master.lease.DrainCoordinator;
 import io.lumeo.cluster.master.lease.LeaseManager;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -27,7 +27,8 @@ public final class VolumeChangeCoordinator {
   private final DrainCoordinator drainCoordinator;
   private final LeaseManager leaseManager;
 
-  VolumeChangeCoordinator(LeaderTerm term, DrainCoordinator drainCoordinator, LeaseManager leaseManager) {
+  VolumeChangeCoordinator(
+      LeaderTerm term, DrainCoordinator drainCoordinator, LeaseManager leaseManager) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -80,7 +81,10 @@ public final class VolumeChangeCoordinator {
 
   private CompletableFuture<Ack> commitDrained(AdminRequest.Submit request) {
     var replaced =
-        volumesToDetach(request.change()).map(state::volume).flatMap(Optional::stream).map(VolumeMetadata::uuid);
+        volumesToDetach(request.change())
+            .map(state::volume)
+            .flatMap(Optional::stream)
+            .map(VolumeMetadata::uuid);
     var volumes = new TreeSet<>(state.volumesToDrain(request.change()));
     // Replaced volumes are no longer leased, but may still be recovering.
     replaced.filter(uuid -> state.lease(uuid).isEmpty()).forEach(volumes::add);
@@ -104,7 +108,8 @@ public final class VolumeChangeCoordinator {
             .toList());
   }
 
-  private CompletableFuture<Boolean> recall(VolumeMetadata volume, LeaseHolder holder, long startNanos) {
+  private CompletableFuture<Boolean> recall(
+      VolumeMetadata volume, LeaseHolder holder, long startNanos) {
     return leaseManager
         .recall(holder)
         .thenCompose(inUse -> {
@@ -130,7 +135,8 @@ public final class VolumeChangeCoordinator {
           Boolean.TRUE.equals(update.trashed()) || Boolean.TRUE.equals(update.frozen())
               ? Stream.of(update.volume())
               : Stream.of();
-      case ClusterVolumeChange.Batch batch -> batch.changes().stream().flatMap(VolumeChangeCoordinator::volumesToDetach);
+      case ClusterVolumeChange.Batch batch ->
+          batch.changes().stream().flatMap(VolumeChangeCoordinator::volumesToDetach);
       case ClusterVolumeChange.Create _,
           ClusterVolumeChange.Grow _,
           ClusterVolumeChange.Snapshot _,

@@ -3,13 +3,13 @@ package io.lumeo.cluster.master.lease;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
@@ -31,7 +31,11 @@ public final class DrainCoordinator {
   private final LeaseManager leaseManager;
   private final ExtentOpener extentOpener;
 
-  public DrainCoordinator(LeaderTerm term, ExtentOpenBarrier openBarrier, LeaseManager leaseManager, ExtentOpener extentOpener) {
+  public DrainCoordinator(
+      LeaderTerm term,
+      ExtentOpenBarrier openBarrier,
+      LeaseManager leaseManager,
+      ExtentOpener extentOpener) {
     this.term = term;
     this.state = term.state();
     this.openBarrier = openBarrier;
@@ -49,7 +53,8 @@ public final class DrainCoordinator {
       Set<String> uuids, Supplier<CompletableFuture<T>> action) {
     Supplier<List<ExtentMetadata>> active =
         () -> uuids.stream().flatMap(uuid -> state.activeExtents(uuid).stream()).toList();
-    return openBarrier.withVolumesBlocked(uuids, () -> drain(active, term.nanos()).thenCompose(_ -> action.get()));
+    return openBarrier.withVolumesBlocked(
+        uuids, () -> drain(active, term.nanos()).thenCompose(_ -> action.get()));
   }
 
   /// Like [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
@@ -107,8 +112,8 @@ public final class DrainCoordinator {
         abortIfAbandoned(extent);
       }
     }
-    open.forEach(
-        (volume, volumeExtents) -> state.lease(volume).ifPresent(holder -> requestDrain(holder, volumeExtents)));
+    open.forEach((volume, volumeExtents) ->
+        state.lease(volume).ifPresent(holder -> requestDrain(holder, volumeExtents)));
     // An extent that is being opened must be drained as soon as it is open.
     var seen = new HashSet<>(extents);
     return term.awaitCondition(
@@ -116,14 +121,17 @@ public final class DrainCoordinator {
               var now = active.get();
               return now.isEmpty()
                   || now.stream()
-                      .anyMatch(it -> it.phase() == ExtentMetadata.Phase.OPEN && !seen.contains(it));
+                      .anyMatch(
+                          it -> it.phase() == ExtentMetadata.Phase.OPEN && !seen.contains(it));
             },
             term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> drain(active, startNanos));
   }
 
   private void requestDrain(LeaseHolder holder, List<ExtentMetadata> open) {
-    var request = new GatewayRequest.DrainExtents(holder.lease(), open.stream().map(ExtentMetadata::pid).toList());
+    var request =
+        new GatewayRequest.DrainExtents(
+            holder.lease(), open.stream().map(ExtentMetadata::pid).toList());
     term.onComplete(
         term.call(holder.address(), request, term.timings().replica()),
         _ -> term.schedule(term.timings().replica(), () -> open.forEach(this::abortIfAbandoned)),
@@ -142,7 +150,8 @@ public final class DrainCoordinator {
             .extent(extent.pid())
             .filter(now -> now.version() == extent.version())
             .isPresent()) {
-      term.runInBackground(term.propose(new MetadataCommand.AbortOpen(extent.pid(), extent.version())));
+      term.runInBackground(
+          term.propose(new MetadataCommand.AbortOpen(extent.pid(), extent.version())));
     }
   }
 

@@ -23,7 +23,8 @@ public final class ExtentOpenBarrier {
     return volumes.containsKey(volume) || extents.containsKey(pid);
   }
 
-  <T> CompletableFuture<T> withVolumesBlocked(Set<String> uuids, Supplier<CompletableFuture<T>> action) {
+  <T> CompletableFuture<T> withVolumesBlocked(
+      Set<String> uuids, Supplier<CompletableFuture<T>> action) {
     return block(volumes, uuids, action);
   }
 

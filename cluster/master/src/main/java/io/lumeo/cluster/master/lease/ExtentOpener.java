@@ -6,17 +6,17 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -76,7 +76,9 @@ public final class ExtentOpener {
     var parts = new ArrayList<CompletableFuture<Ack>>();
     var extents = request.extents();
     for (int first = 0; first < extents.size(); first += MetadataCommandCodec.MAX_LIST_SIZE) {
-      var part = extents.subList(first, Math.min(extents.size(), first + MetadataCommandCodec.MAX_LIST_SIZE));
+      var part =
+          extents.subList(
+              first, Math.min(extents.size(), first + MetadataCommandCodec.MAX_LIST_SIZE));
       parts.add(
           term.commit(
               new MetadataCommand.CloseExtents(
@@ -135,7 +137,9 @@ public final class ExtentOpener {
           var suspected =
               extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
           long trusted = candidates.stream().filter(node -> !suspected.contains(node)).count();
-          if (extent.phase() == ExtentMetadata.Phase.OPEN && trusted > 0 && trusted < minReplicas(key)) {
+          if (extent.phase() == ExtentMetadata.Phase.OPEN
+              && trusted > 0
+              && trusted < minReplicas(key)) {
             // Keeping the replica that the gateway reported as failed would make it fail forever.
             return abort(key, extent, failed);
           }
@@ -163,7 +167,12 @@ public final class ExtentOpener {
       SlotKey key, VolumeLease lease, ExtentMetadata extent, List<String> current) {
     var command =
         new MetadataCommand.CommitOpen(
-            lease.volume(), lease.epoch(), key.slot(), extent.pid(), extent.pendingGeneration(), current);
+            lease.volume(),
+            lease.epoch(),
+            key.slot(),
+            extent.pid(),
+            extent.pendingGeneration(),
+            current);
     return ClusterFutures.recover(
             term.commit(command),
             failure -> failure.code() == Code.STALE ? superseded() : failedFuture(failure))
@@ -185,13 +194,15 @@ public final class ExtentOpener {
 
   /// Repair adds replicas only to closed extents, so an extent with too few is closed on the
   /// gateway's behalf. The gateway keeps its unflushed writes and resends them after reopening.
-  private CompletableFuture<ExtentSlot> abort(SlotKey key, ExtentMetadata extent, Map<String, Code> failed) {
+  private CompletableFuture<ExtentSlot> abort(
+      SlotKey key, ExtentMetadata extent, Map<String, Code> failed) {
     if (extent.phase() == ExtentMetadata.Phase.OPEN && candidates(extent, failed).isEmpty()) {
       return failBusyAfterDelay(key, extent);
     }
     boolean full = !failed.isEmpty() && failed.values().stream().allMatch(Code.NO_SPACE::equals);
     return ClusterFutures.recover(
-            term.commit(new MetadataCommand.AbortOpen(extent.pid(), extent.version())), _ -> superseded())
+            term.commit(new MetadataCommand.AbortOpen(extent.pid(), extent.version())),
+            _ -> superseded())
         .thenCompose(_ ->
             full && extent.phase() == ExtentMetadata.Phase.CLOSED
                 ? ClusterException.failure(
@@ -216,7 +227,9 @@ public final class ExtentOpener {
   }
 
   private Optional<ExtentMetadata> pending(MetadataCommandResult.Applied begun) {
-    return state.extent(begun.pid()).filter(extent -> extent.pendingGeneration() == begun.commandIndex());
+    return state
+        .extent(begun.pid())
+        .filter(extent -> extent.pendingGeneration() == begun.commandIndex());
   }
 
   private Optional<ExtentMetadata> extentAt(SlotKey key) {
@@ -224,10 +237,7 @@ public final class ExtentOpener {
   }
 
   private int minReplicas(SlotKey key) {
-    return state
-        .volume(key.volume())
-        .map(it -> Math.max(1, it.options().minReplicas()))
-        .orElse(1);
+    return state.volume(key.volume()).map(it -> Math.max(1, it.options().minReplicas())).orElse(1);
   }
 
   private static <T> CompletableFuture<T> superseded() {

@@ -4,12 +4,12 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.repair.ResyncCoordinator;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -38,7 +38,8 @@ public final class ExtentRecoveryManager {
   private final Set<Long> stuck = new HashSet<>();
   private long cursor;
 
-  public ExtentRecoveryManager(LeaderTerm term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
+  public ExtentRecoveryManager(
+      LeaderTerm term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
     this.term = term;
     this.state = term.state();
     this.fencer = fencer;
@@ -86,7 +87,10 @@ public final class ExtentRecoveryManager {
   private CompletableFuture<Ack> attempt(long pid, Set<String> failed, boolean resyncFailed) {
     return term.propose(new MetadataCommand.BeginRecovery(List.of(pid)))
         .thenCompose(begun -> {
-          var extent = recovering(pid).filter(it -> it.pendingGeneration() == begun.commandIndex()).orElse(null);
+          var extent =
+              recovering(pid)
+                  .filter(it -> it.pendingGeneration() == begun.commandIndex())
+                  .orElse(null);
           if (extent == null) {
             return ClusterFutures.done();
           }
@@ -101,7 +105,9 @@ public final class ExtentRecoveryManager {
           }
           return fencer
               .prepare(
-                  extent, fencer.chooseReplicas(candidates, List.of(), 1), DatanodeRequest.SessionMode.NONE)
+                  extent,
+                  fencer.chooseReplicas(candidates, List.of(), 1),
+                  DatanodeRequest.SessionMode.NONE)
               .thenCompose(result ->
                   result.failed().isEmpty()
                       ? reconcile(extent, result.prepared(), failed, resyncFailed)
@@ -142,12 +148,14 @@ public final class ExtentRecoveryManager {
     var reference = positions.get(nodes.getFirst());
     var differing =
         nodes.stream()
-            .filter(
-                node -> nodes.size() > 1 && (reference == null || !reference.equals(positions.get(node))))
+            .filter(node ->
+                nodes.size() > 1 && (reference == null || !reference.equals(positions.get(node))))
             .toList();
     return ClusterFutures.collectFailures(
             differing,
-            node -> resyncCoordinator.reconcile(extent, node, extent.pendingGeneration(), extent.pendingGeneration(), nodes))
+            node ->
+                resyncCoordinator.reconcile(
+                    extent, node, extent.pendingGeneration(), extent.pendingGeneration(), nodes))
         .thenCompose(failures -> {
           if (failures.isEmpty()) {
             return commit(extent, nodes);
@@ -166,7 +174,8 @@ public final class ExtentRecoveryManager {
     LOG.log(Level.DEBUG, () -> "recovered extent %d on %s".formatted(extent.pid(), current));
     return term.commit(
         new MetadataCommand.CommitRecovery(
-            extent.pendingGeneration(), List.of(new MetadataCommand.RecoveredExtent(extent.pid(), current))));
+            extent.pendingGeneration(),
+            List.of(new MetadataCommand.RecoveredExtent(extent.pid(), current))));
   }
 
   private Optional<ExtentMetadata> recovering(long pid) {

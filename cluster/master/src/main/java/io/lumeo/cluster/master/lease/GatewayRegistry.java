@@ -26,7 +26,8 @@ public final class GatewayRegistry {
 
   public void onHeartbeat(MasterRequest.GatewayStatus status) {
     boolean embedded = status.uri().isEmpty();
-    if (!embedded && heartbeats.put(status.node(), new LastHeartbeat(status, term.nanos())) == null) {
+    if (!embedded
+        && heartbeats.put(status.node(), new LastHeartbeat(status, term.nanos())) == null) {
       LOG.log(
           Level.INFO, () -> "heartbeat from gateway " + status.node() + " at " + status.address());
     }

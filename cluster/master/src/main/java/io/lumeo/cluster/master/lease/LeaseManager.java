@@ -6,17 +6,17 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.GatewayRequest;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
@@ -65,7 +65,8 @@ public final class LeaseManager {
     term.schedulePeriodic(term.timings().heartbeat().dividedBy(2), this::expire);
   }
 
-  public CompletableFuture<MasterRequest.VolumeAttachment> acquire(MasterRequest.AcquireLease request) {
+  public CompletableFuture<MasterRequest.VolumeAttachment> acquire(
+      MasterRequest.AcquireLease request) {
     gatewayRegistry.onHeartbeat(request.gateway());
     return term.confirmLeadership().thenCompose(_ -> acquireConfirmed(request));
   }
@@ -80,7 +81,8 @@ public final class LeaseManager {
             .filter(found -> !found.trashed() || (embedded && found.snapshot()))
             .orElse(null);
     if (volume == null) {
-      return ClusterException.failure(Code.NOT_FOUND, "volume " + request.volume() + " does not exist");
+      return ClusterException.failure(
+          Code.NOT_FOUND, "volume " + request.volume() + " does not exist");
     }
     if (!embedded && VolumeInfo.isIncompleteCopy(volume.tags())) {
       return ClusterException.failure(
@@ -133,13 +135,15 @@ public final class LeaseManager {
         .thenCompose(free -> free ? term.propose(command) : failedFuture(busyError(volume)))
         .thenCompose(granted -> {
           LOG.log(
-              Level.INFO, () -> "gateway " + gateway.node() + " acquired the lease on " + volume.name());
+              Level.INFO,
+              () -> "gateway " + gateway.node() + " acquired the lease on " + volume.name());
           return attach(volume, new VolumeLease(uuid, granted.commandIndex()));
         });
   }
 
   /// Granting a lease counts as a renewal.
-  private CompletableFuture<MasterRequest.VolumeAttachment> attach(VolumeMetadata volume, VolumeLease lease) {
+  private CompletableFuture<MasterRequest.VolumeAttachment> attach(
+      VolumeMetadata volume, VolumeLease lease) {
     return extend(lease) ? completedFuture(attachment(lease)) : failedFuture(busyError(volume));
   }
 
@@ -167,11 +171,13 @@ public final class LeaseManager {
                     volume.name(),
                     String.join(" and ", down),
                     RemedyAction.EXPLAIN_SALVAGE.of().command()))
-        .orElse("volume %s is being recovered after its previous lease ended".formatted(volume.name()));
+        .orElse(
+            "volume %s is being recovered after its previous lease ended".formatted(volume.name()));
   }
 
   private Stream<ExtentMetadata> unfencedExtents(String uuid) {
-    return state.activeExtents(uuid).stream().filter(extent -> extent.phase() != ExtentMetadata.Phase.LOST);
+    return state.activeExtents(uuid).stream()
+        .filter(extent -> extent.phase() != ExtentMetadata.Phase.LOST);
   }
 
   /// Returns the renewed leases. The heartbeat of an idle gateway skips the leadership check, which
@@ -205,7 +211,8 @@ public final class LeaseManager {
     }
     return ClusterFutures.recover(
         term.commit(new MetadataCommand.EndLease(lease.volume(), lease.epoch())),
-        failure -> failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
+        failure ->
+            failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }
 
   public CompletableFuture<MasterRequest.SlotPage> readTable(MasterRequest.ListSlots request) {
@@ -222,7 +229,8 @@ public final class LeaseManager {
   public CompletableFuture<Ack> require(VolumeLease lease) {
     return isHeld(lease)
         ? ClusterFutures.done()
-        : term.confirmLeadership().thenCompose(_ -> isHeld(lease) ? ClusterFutures.done() : leaseLost());
+        : term.confirmLeadership()
+            .thenCompose(_ -> isHeld(lease) ? ClusterFutures.done() : leaseLost());
   }
 
   /// Asks a gateway to release a lease, and returns whether a client is using the volume. A gateway
@@ -247,7 +255,8 @@ public final class LeaseManager {
     return lease.recall;
   }
 
-  private boolean onRecallFailure(LeaseHolder holder, TrackedLease lease, ClusterException failure, long sent) {
+  private boolean onRecallFailure(
+      LeaseHolder holder, TrackedLease lease, ClusterException failure, long sent) {
     if (failure.code() != Code.UNREACHABLE) {
       lease.unreachableSinceNanos = null;
       return failure.code() == Code.BUSY;
@@ -276,7 +285,8 @@ public final class LeaseManager {
                 "the lease of gateway %s on %s has expired: no heartbeat received"
                     .formatted(holder.gateway(), attachment(holder.lease()).name()));
         lease.ending = true;
-        term.runInBackground(ClusterFutures.andFinally(release(holder.lease()), () -> lease.ending = false));
+        term.runInBackground(
+            ClusterFutures.andFinally(release(holder.lease()), () -> lease.ending = false));
       }
     }
   }

@@ -5,12 +5,12 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.PlacementResult;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.MasterRequest;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -35,7 +35,11 @@ public final class OutOfSpaceHandler {
   private final ReplicaMover mover;
   private final Set<Long> moving = new HashSet<>();
 
-  public OutOfSpaceHandler(LeaderTerm term, FailureDetector detector, DrainCoordinator drainCoordinator, ReplicaMover mover) {
+  public OutOfSpaceHandler(
+      LeaderTerm term,
+      FailureDetector detector,
+      DrainCoordinator drainCoordinator,
+      ReplicaMover mover) {
     this.term = term;
     this.state = term.state();
     this.detector = detector;
@@ -75,7 +79,8 @@ public final class OutOfSpaceHandler {
   private static boolean isStuck(ExtentMetadata extent, MasterRequest.RelocateExtent request) {
     return extent.generation() != 0
         && request.full().containsAll(extent.current())
-        && (extent.phase() != ExtentMetadata.Phase.OPEN || extent.generation() == request.seenGeneration());
+        && (extent.phase() != ExtentMetadata.Phase.OPEN
+            || extent.generation() == request.seenGeneration());
   }
 
   /// Replicas that stay behind will be evicted, so at least the volume's minimum must move.
@@ -83,7 +88,8 @@ public final class OutOfSpaceHandler {
     var excluded = excludedNodes(request.full());
     int needed = state.volume(request.lease().volume()).orElseThrow().options().minReplicas();
     for (int found = 0; found < needed; found++) {
-      if (!(state.placeReplica(extent.pid(), excluded) instanceof PlacementResult.Found(var node))) {
+      if (!(state.placeReplica(extent.pid(), excluded)
+          instanceof PlacementResult.Found(var node))) {
         return false;
       }
       excluded.add(node);
@@ -95,8 +101,7 @@ public final class OutOfSpaceHandler {
   private CompletableFuture<Ack> move(ExtentMetadata extent, List<String> full) {
     long pid = extent.pid();
     LOG.log(
-        Level.WARNING,
-        () -> "datanodes %s are full; relocating extent %d".formatted(full, pid));
+        Level.WARNING, () -> "datanodes %s are full; relocating extent %d".formatted(full, pid));
     var aborted =
         extent.phase() == ExtentMetadata.Phase.OPEN
             ? term.commit(new MetadataCommand.AbortOpen(pid, extent.version()))

@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 /// the new generation.
 public final class ReplicaFencer {
   /// The prepared replicas, with their last session positions if known, and the failed ones.
-  record FenceResult(Map<String, DatanodeRequest.PrepareResult> prepared, Map<String, Code> failed) {}
+  record FenceResult(
+      Map<String, DatanodeRequest.PrepareResult> prepared, Map<String, Code> failed) {}
 
   private final LeaderTerm term;
   private final FailureDetector detector;
@@ -27,7 +28,8 @@ public final class ReplicaFencer {
   }
 
   /// Chooses the responsive, unsuspected replicas, or all if those are too few.
-  List<String> chooseReplicas(List<String> candidates, Collection<String> suspected, int minReplicas) {
+  List<String> chooseReplicas(
+      List<String> candidates, Collection<String> suspected, int minReplicas) {
     var responsive =
         candidates.stream()
             .filter(node -> !suspected.contains(node) && detector.isResponsive(node))
@@ -76,7 +78,8 @@ public final class ReplicaFencer {
     return result;
   }
 
-  private DatanodeRequest.PrepareEntry prepareEntry(ExtentMetadata extent, DatanodeRequest.SessionMode session) {
+  private DatanodeRequest.PrepareEntry prepareEntry(
+      ExtentMetadata extent, DatanodeRequest.SessionMode session) {
     long originGeneration =
         extent.generation() == 0 && extent.origin() != 0
             ? term.state().extent(extent.origin()).orElseThrow().generation()

@@ -16,9 +16,10 @@ import java.util.stream.Stream;
 /// than a stale report.
 ///
 /// @param healthByNode the health of each replica that responded
-/// @param reconstructible whether the extent is a fragment with an unhealthy replica, and enough of its
-///     stripe responded to reconstruct it
-public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealth> healthByNode, boolean reconstructible) {
+/// @param reconstructible whether the extent is a fragment with an unhealthy replica, and enough of
+///   its stripe responded to reconstruct it
+public record ReplicaHealthCheck(
+    ExtentMetadata extent, Map<String, ReplicaHealth> healthByNode, boolean reconstructible) {
   /// The health of a replica that should be current.
   public enum ReplicaHealth {
     HEALTHY,
@@ -29,16 +30,19 @@ public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealt
     LOST
   }
 
-  public static CompletableFuture<ReplicaHealthCheck> run(LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
+  public static CompletableFuture<ReplicaHealthCheck> run(
+      LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
     return queryReplicas(term, extent, nodes)
         .thenCompose(result ->
             result.nodes(ReplicaHealth.HEALTHY).size() == result.healthByNode().size()
                 ? CompletableFuture.completedFuture(result)
                 : checkReconstructible(term, extent)
-                    .thenApply(reconstructible -> new ReplicaHealthCheck(extent, result.healthByNode(), reconstructible)));
+                    .thenApply(reconstructible ->
+                        new ReplicaHealthCheck(extent, result.healthByNode(), reconstructible)));
   }
 
-  private static CompletableFuture<Boolean> checkReconstructible(LeaderTerm term, ExtentMetadata extent) {
+  private static CompletableFuture<Boolean> checkReconstructible(
+      LeaderTerm term, ExtentMetadata extent) {
     var stripe = term.state().stripes().ofFragment(extent.pid()).orElse(null);
     if (stripe == null || stripe.original() != null) {
       return CompletableFuture.completedFuture(stripe != null);
@@ -50,7 +54,10 @@ public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealt
                 queryReplicas(
                     term,
                     term.state().extent(other.pid()).orElseThrow(),
-                    other.current().stream().filter(it -> !it.down()).map(ReplicaLocation::node).toList()))
+                    other.current().stream()
+                        .filter(it -> !it.down())
+                        .map(ReplicaLocation::node)
+                        .toList()))
             .toList();
     return ClusterFutures.all(others)
         .thenApply(_ ->
@@ -58,7 +65,8 @@ public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealt
                 >= stripe.data());
   }
 
-  private static CompletableFuture<ReplicaHealthCheck> queryReplicas(LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
+  private static CompletableFuture<ReplicaHealthCheck> queryReplicas(
+      LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
     var healthByNode = new TreeMap<String, ReplicaHealth>();
     var request = new DatanodeRequest.InspectReplicas(List.of(extent.pid()));
     return ClusterFutures.collectFailures(
@@ -70,7 +78,8 @@ public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealt
         .thenApply(_ -> new ReplicaHealthCheck(extent, healthByNode, false));
   }
 
-  public static ReplicaHealth classify(ExtentMetadata extent, DatanodeRequest.ReplicaReport report) {
+  public static ReplicaHealth classify(
+      ExtentMetadata extent, DatanodeRequest.ReplicaReport report) {
     if (report.generation() < extent.generation()) {
       return ReplicaHealth.LOST;
     }
@@ -96,6 +105,8 @@ public record ReplicaHealthCheck(ExtentMetadata extent, Map<String, ReplicaHealt
 
   /// Returns the replicas that can serve as sources, healthy ones first.
   public List<String> sources() {
-    return Stream.concat(nodes(ReplicaHealth.HEALTHY).stream(), nodes(ReplicaHealth.DAMAGED).stream()).toList();
+    return Stream.concat(
+            nodes(ReplicaHealth.HEALTHY).stream(), nodes(ReplicaHealth.DAMAGED).stream())
+        .toList();
   }
 }

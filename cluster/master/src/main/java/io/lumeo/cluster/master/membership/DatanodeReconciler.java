@@ -6,8 +6,8 @@ import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /// Reconciles a datanode's replicas with the metadata: deletes garbage, updates provisioning, and
-/// passes missing, stale or damaged replicas to [ReplicaRepairer]. It processes one bounded batch per
-/// heartbeat, and is idle while nothing changes.
+/// passes missing, stale or damaged replicas to [ReplicaRepairer]. It processes one bounded batch
+/// per heartbeat, and is idle while nothing changes.
 final class DatanodeReconciler {
   private static final int BATCH_SIZE = 2000;
 
@@ -67,7 +67,8 @@ final class DatanodeReconciler {
     state
         .extent(report.pid())
         .filter(extent -> extent.current().contains(node))
-        .filter(extent -> ReplicaHealthCheck.classify(extent, report) != ReplicaHealthCheck.ReplicaHealth.HEALTHY)
+        .filter(extent ->
+            ReplicaHealthCheck.classify(extent, report) != ReplicaHealthCheck.ReplicaHealth.HEALTHY)
         .ifPresent(extent -> repairer.markSuspect(extent.pid(), node));
   }
 
@@ -123,7 +124,9 @@ final class DatanodeReconciler {
     }
     garbageScanIndex = -1;
     return term.callDatanode(
-        node, new DatanodeRequest.DeleteReplicas(state.lastCommandIndex(), garbage), term.timings().down());
+        node,
+        new DatanodeRequest.DeleteReplicas(state.lastCommandIndex(), garbage),
+        term.timings().down());
   }
 
   private CompletableFuture<Ack> provision() {
@@ -139,7 +142,8 @@ final class DatanodeReconciler {
     var calls = new ArrayList<CompletableFuture<Ack>>();
     byKind.forEach((kind, pids) -> {
       var request =
-          new DatanodeRequest.SetProvisioning(kind.commandIndex(), pids, kind.thin(), kind.pinned());
+          new DatanodeRequest.SetProvisioning(
+              kind.commandIndex(), pids, kind.thin(), kind.pinned());
       calls.add(term.callDatanode(node, request, term.timings().down()));
     });
     return ClusterFutures.all(calls)

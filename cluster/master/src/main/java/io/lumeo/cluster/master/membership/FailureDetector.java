@@ -1,14 +1,14 @@
 package io.lumeo.cluster.master.membership;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.MovingAverage;
 import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.master.leader.MovingAverage;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
-import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
-import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -109,7 +109,8 @@ public final class FailureDetector {
       var timeout = timings.down().minus(timings.heartbeat().dividedBy(2));
       if (liveness.probeFailed && term.hasElapsed(timeout, liveness.aliveNanos)) {
         declare(node.id(), liveness, false);
-      } else if (!liveness.probing && term.hasElapsed(timings.suspect(), liveness.lastContactNanos)) {
+      } else if (!liveness.probing
+          && term.hasElapsed(timings.suspect(), liveness.lastContactNanos)) {
         probe(node, liveness);
       }
     }
@@ -121,7 +122,8 @@ public final class FailureDetector {
     }
     long alive = liveness.aliveNanos;
     var probeTimeout = timings.down().minus(timings.suspect()).dividedBy(2);
-    var others = term.state().nodes().stream().map(DatanodeMetadata::id).filter(this::isResponsive).toList();
+    var others =
+        term.state().nodes().stream().map(DatanodeMetadata::id).filter(this::isResponsive).toList();
     var targets = new ArrayList<>(List.of(node.id()));
     if (!others.isEmpty()) {
       targets.add(others.get(term.loop().random().nextInt(others.size())));
@@ -162,7 +164,8 @@ public final class FailureDetector {
                 + (up ? " is up again" : " is down: no heartbeat and no response to probes"));
     term.runInBackground(
         ClusterFutures.andFinally(
-            term.propose(new MetadataCommand.SetLiveness(node, up)), () -> liveness.proposing = false));
+            term.propose(new MetadataCommand.SetLiveness(node, up)),
+            () -> liveness.proposing = false));
   }
 
   private LivenessState liveness(String node) {

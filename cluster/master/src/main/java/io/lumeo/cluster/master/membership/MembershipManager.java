@@ -6,10 +6,10 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.lang.System.Logger;
@@ -33,7 +33,8 @@ public final class MembershipManager {
   }
 
   public CompletableFuture<Ack> setMode(String node, NodeMode mode) {
-    return logOnSuccess(term.commit(new MetadataCommand.SetMode(node, mode)), "datanode " + node + " is " + mode);
+    return logOnSuccess(
+        term.commit(new MetadataCommand.SetMode(node, mode)), "datanode " + node + " is " + mode);
   }
 
   public CompletableFuture<Ack> removeNode(String node) {
@@ -47,10 +48,11 @@ public final class MembershipManager {
                 ? ClusterException.failure(
                     Code.REFUSED,
                     ("datanode %s is still running and would rejoin; decommission it and"
-                        + " stop it first")
+                            + " stop it first")
                         .formatted(node))
                 : logOnSuccess(
-                    term.commit(new MetadataCommand.RemoveNode(node)), "datanode " + node + " was removed"));
+                    term.commit(new MetadataCommand.RemoveNode(node)),
+                    "datanode " + node + " was removed"));
   }
 
   public CompletableFuture<Ack> addMaster(ReplicatedLog.RaftMember added) {
@@ -63,7 +65,7 @@ public final class MembershipManager {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
               ("master %s already exists at %s; choose another name and address, or remove"
-                  + " it first")
+                      + " it first")
                   .formatted(member.node(), member.address()));
         }
       }
@@ -106,11 +108,13 @@ public final class MembershipManager {
     return reconfiguration;
   }
 
-  private CompletableFuture<Ack> reconfigure(List<ReplicatedLog.RaftMember> members, String message) {
+  private CompletableFuture<Ack> reconfigure(
+      List<ReplicatedLog.RaftMember> members, String message) {
     return logOnSuccess(term.bindToTerm(term.log().reconfigure(members)), message);
   }
 
-  private static CompletableFuture<Ack> logOnSuccess(CompletableFuture<Ack> change, String message) {
+  private static CompletableFuture<Ack> logOnSuccess(
+      CompletableFuture<Ack> change, String message) {
     return change.thenApply(done -> {
       LOG.log(Level.INFO, message);
       return done;

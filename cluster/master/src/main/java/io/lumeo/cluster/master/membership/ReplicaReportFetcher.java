@@ -6,13 +6,13 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +104,8 @@ final class ReplicaReportFetcher {
       CompletableFuture<DatanodeStatus> result) {
     var processed =
         term.call(lastStatus.address(), request, term.timings().replica())
-            .thenCompose(reports -> processPage(request, commandIndex, reports).thenApply(_ -> reports));
+            .thenCompose(
+                reports -> processPage(request, commandIndex, reports).thenApply(_ -> reports));
     term.onComplete(
         processed,
         reports -> {
@@ -125,11 +126,14 @@ final class ReplicaReportFetcher {
   }
 
   private CompletableFuture<Ack> processPage(
-      DatanodeRequest.ListReplicas request, long commandIndex, DatanodeRequest.ReplicaReportPage reports) {
+      DatanodeRequest.ListReplicas request,
+      long commandIndex,
+      DatanodeRequest.ReplicaReportPage reports) {
     if (!reports.status().node().equals(node)) {
       return ClusterException.failure(
           Code.INVALID,
-          "%s is the address of datanode %s".formatted(lastStatus.address(), reports.status().node()));
+          "%s is the address of datanode %s"
+              .formatted(lastStatus.address(), reports.status().node()));
     }
     if (request.sinceVersion() == 0 && request.afterPid() == 0) {
       reconciler.reset();
@@ -149,7 +153,8 @@ final class ReplicaReportFetcher {
                 .map(known -> known.awaitsReport() || !known.status().equals(reports.status()))
                 .orElse(true);
     return changed
-        ? term.commit(new MetadataCommand.ReportDatanode(reports.status(), last ? commandIndex : 0, usages))
+        ? term.commit(
+            new MetadataCommand.ReportDatanode(reports.status(), last ? commandIndex : 0, usages))
         : ClusterFutures.done();
   }
 }

@@ -34,11 +34,13 @@ public final class ReplicaReportManager {
         up.put(node.id(), fetcherFor(node.status()));
       }
     }
-    return ClusterFutures.collectFailures(up.keySet(), node -> Objects.requireNonNull(up.get(node)).refresh())
+    return ClusterFutures.collectFailures(
+            up.keySet(), node -> Objects.requireNonNull(up.get(node)).refresh())
         .thenApply(_ -> Ack.OK);
   }
 
   private ReplicaReportFetcher fetcherFor(DatanodeStatus status) {
-    return fetchers.computeIfAbsent(status.node(), _ -> new ReplicaReportFetcher(term, repairer, status));
+    return fetchers.computeIfAbsent(
+        status.node(), _ -> new ReplicaReportFetcher(term, repairer, status));
   }
 }

@@ -5,13 +5,13 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.StripeMetadataView.UnfinishedStripe;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -126,7 +126,9 @@ public final class ErasureCodingScheduler {
     }
     var original = it.stripe().original();
     var fragments = it.stripe().fragments();
-    if (original == null || !isUp(original) || !fragments.stream().allMatch(this::hasUsableDatanode)) {
+    if (original == null
+        || !isUp(original)
+        || !fragments.stream().allMatch(this::hasUsableDatanode)) {
       run(it, term.commit(new MetadataCommand.AbortErasureCoding(it.volume())));
     } else if (fragments.stream().allMatch(ErasureCodingScheduler::isUp)) {
       run(it, verify(it, 0));
@@ -171,7 +173,7 @@ public final class ErasureCodingScheduler {
     LOG.log(
         Level.ERROR,
         ("error erasure-coding %s: the new fragments do not match the original and will be"
-            + " recomputed; test the memory of %s")
+                + " recomputed; test the memory of %s")
             .formatted(it.volume(), nodes.map(ReplicaLocation::node).toList()));
     return term.commit(new MetadataCommand.AbortErasureCoding(it.volume()));
   }

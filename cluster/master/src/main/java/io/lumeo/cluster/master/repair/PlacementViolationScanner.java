@@ -44,7 +44,8 @@ final class PlacementViolationScanner {
 
   /// Scans the next extents, and returns a move if one of them can be fixed now.
   Optional<ReplicaMove> nextMove() {
-    while (!spreadNanos.isEmpty() && term.hasElapsed(MOVE_COOLDOWN, spreadNanos.firstEntry().getValue())) {
+    while (!spreadNanos.isEmpty()
+        && term.hasElapsed(MOVE_COOLDOWN, spreadNanos.firstEntry().getValue())) {
       spreadNanos.pollFirstEntry();
     }
     if (candidates.isEmpty()) {

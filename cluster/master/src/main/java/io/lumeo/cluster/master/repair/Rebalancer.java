@@ -1,17 +1,17 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.SpaceScanScheduler;
 import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.SpaceScanScheduler;
 import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ReplicaMove;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -57,11 +57,13 @@ public final class Rebalancer {
   }
 
   public CompletableFuture<Ack> setRunning(boolean running) {
-    return updateSettings(() -> new MetadataCommand.SetRepair(running, state.repairBytesPerSecond()));
+    return updateSettings(
+        () -> new MetadataCommand.SetRepair(running, state.repairBytesPerSecond()));
   }
 
   public CompletableFuture<Ack> setLimit(long bytesPerSecond) {
-    return updateSettings(() -> new MetadataCommand.SetRepair(state.isRebalancing(), bytesPerSecond));
+    return updateSettings(
+        () -> new MetadataCommand.SetRepair(state.isRebalancing(), bytesPerSecond));
   }
 
   /// Returns the number of misplaced extents; see [PlacementViolationScanner].
@@ -82,7 +84,8 @@ public final class Rebalancer {
   /// Serializes updates, because each command contains both settings.
   private CompletableFuture<Ack> updateSettings(Supplier<MetadataCommand> command) {
     settingsUpdate =
-        ClusterFutures.recover(settingsUpdate, _ -> ClusterFutures.done()).thenCompose(_ -> term.commit(command.get()));
+        ClusterFutures.recover(settingsUpdate, _ -> ClusterFutures.done())
+            .thenCompose(_ -> term.commit(command.get()));
     return settingsUpdate;
   }
 
@@ -140,7 +143,8 @@ public final class Rebalancer {
   }
 
   /// Ends by refreshing the reports, so that the next move is based on the result of this one.
-  private CompletableFuture<Ack> execute(ReplicaMove move, String purpose, BooleanSupplier stillNeeded) {
+  private CompletableFuture<Ack> execute(
+      ReplicaMove move, String purpose, BooleanSupplier stillNeeded) {
     var first = state.extent(move.pids().getFirst()).orElseThrow();
     if (first.generation() == 0) {
       return moveReservation(first, move.from());
@@ -155,7 +159,9 @@ public final class Rebalancer {
     return steps
         .thenCompose(_ -> {
           var garbage =
-              move.pids().stream().filter(pid -> !state.shouldKeepReplica(pid, move.from())).toList();
+              move.pids().stream()
+                  .filter(pid -> !state.shouldKeepReplica(pid, move.from()))
+                  .toList();
           var request = new DatanodeRequest.DeleteReplicas(state.lastCommandIndex(), garbage);
           return term.callDatanode(move.from(), request, term.timings().down());
         })
@@ -165,7 +171,8 @@ public final class Rebalancer {
   /// Drops the assignment and lets the scan choose the best other datanode. Both are proposed
   /// together, so that normally no other command can take the space in between.
   private CompletableFuture<Ack> moveReservation(ExtentMetadata extent, String from) {
-    var dropped = term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
+    var dropped =
+        term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
     return ClusterFutures.all(List.of(dropped, scanScheduler.scan()))
         .thenCompose(_ ->
             state

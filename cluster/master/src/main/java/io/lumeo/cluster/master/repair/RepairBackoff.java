@@ -17,7 +17,8 @@ record RepairBackoff(long nanos, @Nullable String reason, Set<String> avoid) {
   private static final Logger LOG = System.getLogger(RepairBackoff.class.getName());
 
   /// Avoids a target from the second failure on, because the first is often caused by a source.
-  static RepairBackoff of(long nanos, String node, ClusterException failure, @Nullable RepairBackoff previous) {
+  static RepairBackoff of(
+      long nanos, String node, ClusterException failure, @Nullable RepairBackoff previous) {
     var avoid = new TreeSet<>(previous == null ? Set.of() : previous.avoid());
     var code = failure.code();
     if (code == Code.STALE || code == Code.NOT_LEADER) {

@@ -3,8 +3,8 @@ package io.lumeo.cluster.master.repair;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -113,9 +113,7 @@ public final class RepairScheduler {
     if (!isUnderReplicated(extent)) {
       var paused = backoffReason(extent);
       if (paused.isEmpty()) {
-        state
-            .surplusReplica(pid)
-            .ifPresent(node -> run(pid, node, () -> mover.drop(pid, node)));
+        state.surplusReplica(pid).ifPresent(node -> run(pid, node, () -> mover.drop(pid, node)));
       }
       return paused;
     }
@@ -127,8 +125,7 @@ public final class RepairScheduler {
       ancestors.addFirst(parent.get());
     }
     for (var ancestor : ancestors) {
-      if (mover.isClaimed(ancestor.pid())
-          || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
+      if (mover.isClaimed(ancestor.pid()) || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
         return Optional.of(QUEUED);
       }
     }
@@ -164,7 +161,8 @@ public final class RepairScheduler {
       case PlacementResult.Found(var node) when mover.copiesTo(node) >= MAX_COPIES_PER_TARGET ->
           Optional.of(QUEUED);
       case PlacementResult.Found(var node) -> {
-        BooleanSupplier stillNeeded = () -> state.extent(pid).filter(this::isUnderReplicated).isPresent();
+        BooleanSupplier stillNeeded =
+            () -> state.extent(pid).filter(this::isUnderReplicated).isPresent();
         run(
             pid,
             node,
@@ -192,7 +190,8 @@ public final class RepairScheduler {
     }
     long responsive =
         stripe.fragments().stream()
-            .filter(other -> other.current().stream().anyMatch(it -> detector.isResponsive(it.node())))
+            .filter(
+                other -> other.current().stream().anyMatch(it -> detector.isResponsive(it.node())))
             .count();
     return stripe.original() != null || responsive >= stripe.data()
         ? Optional.empty()
@@ -216,7 +215,7 @@ public final class RepairScheduler {
     if (keptReplicas(extent) + inMaintenance.size() >= extent.replicas()) {
       return new PlacementResult.None(
           ("datanode %s is down for maintenance; start it, or end its maintenance so that"
-              + " its replicas are replaced")
+                  + " its replicas are replaced")
               .formatted(String.join(", ", inMaintenance)));
     }
     var excluded = new TreeSet<>(avoid);

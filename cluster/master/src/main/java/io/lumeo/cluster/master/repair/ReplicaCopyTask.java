@@ -6,12 +6,12 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.lease.DrainCoordinator;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +58,8 @@ final class ReplicaCopyTask {
   }
 
   ClusterStatus.CopyProgress progress() {
-    return new ClusterStatus.CopyProgress(pid, target, purpose, earlierBytes + roundBytes, remainingBytes);
+    return new ClusterStatus.CopyProgress(
+        pid, target, purpose, earlierBytes + roundBytes, remainingBytes);
   }
 
   String target() {
@@ -74,7 +75,8 @@ final class ReplicaCopyTask {
           commandIndex = added.commandIndex();
           return extent();
         })
-        .thenCompose(extent -> DrainCoordinator.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
+        .thenCompose(extent ->
+            DrainCoordinator.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
   }
 
   private CompletableFuture<Ack> copyClosed(ExtentMetadata extent, boolean throttled) {
@@ -115,7 +117,9 @@ final class ReplicaCopyTask {
     }
     earlierBytes += roundBytes;
     roundBytes = 0;
-    var copied = resyncCoordinator.copy(extent, target, commandIndex, mode, sources, () -> throttled, this::onProgress);
+    var copied =
+        resyncCoordinator.copy(
+            extent, target, commandIndex, mode, sources, () -> throttled, this::onProgress);
     // Use the same message for all extents, so that the status can group them.
     return ClusterFutures.recover(
             copied,
@@ -136,7 +140,9 @@ final class ReplicaCopyTask {
   }
 
   private CompletableFuture<ExtentMetadata> extent() {
-    return extentIfStillNeeded().map(CompletableFuture::completedFuture).orElseGet(ReplicaCopyTask::obsolete);
+    return extentIfStillNeeded()
+        .map(CompletableFuture::completedFuture)
+        .orElseGet(ReplicaCopyTask::obsolete);
   }
 
   private Optional<ExtentMetadata> extentIfStillNeeded() {

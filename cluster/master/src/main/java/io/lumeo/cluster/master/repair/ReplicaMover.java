@@ -8,9 +8,9 @@ import io.lumeo.cluster.master.lease.DrainCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -37,7 +37,11 @@ public final class ReplicaMover {
   private final Map<Long, ReplicaCopyTask> copies = new TreeMap<>();
 
   public ReplicaMover(
-      LeaderTerm term, FailureDetector detector, DrainCoordinator drainCoordinator, ResyncCoordinator resyncCoordinator, ReplicaRepairer repairer) {
+      LeaderTerm term,
+      FailureDetector detector,
+      DrainCoordinator drainCoordinator,
+      ResyncCoordinator resyncCoordinator,
+      ReplicaRepairer repairer) {
     this.term = term;
     this.detector = detector;
     this.drainCoordinator = drainCoordinator;
@@ -73,7 +77,8 @@ public final class ReplicaMover {
   }
 
   /// See [ReplicaCopyTask].
-  CompletableFuture<Ack> copy(long pid, String target, String purpose, BooleanSupplier stillNeeded) {
+  CompletableFuture<Ack> copy(
+      long pid, String target, String purpose, BooleanSupplier stillNeeded) {
     return copy(pid, target, purpose, stillNeeded, true);
   }
 
@@ -87,8 +92,11 @@ public final class ReplicaMover {
     LOG.log(
         Level.DEBUG, () -> "%s: copying extent %d to datanode %s".formatted(purpose, pid, target));
     var progress =
-        new ClusterStatus.CopyProgress(pid, target, purpose, 0, term.state().geometry().extentBytes());
-    var copy = new ReplicaCopyTask(term, detector, drainCoordinator, resyncCoordinator, progress, stillNeeded);
+        new ClusterStatus.CopyProgress(
+            pid, target, purpose, 0, term.state().geometry().extentBytes());
+    var copy =
+        new ReplicaCopyTask(
+            term, detector, drainCoordinator, resyncCoordinator, progress, stillNeeded);
     copies.put(pid, copy);
     return ClusterFutures.recover(
         ClusterFutures.andFinally(copy.run(throttled), () -> copies.remove(pid)),
@@ -96,7 +104,8 @@ public final class ReplicaMover {
   }
 
   /// A partial replica on a full datanode would only take space from writers.
-  private CompletableFuture<Ack> dropPartialCopy(long pid, String target, ClusterException failure) {
+  private CompletableFuture<Ack> dropPartialCopy(
+      long pid, String target, ClusterException failure) {
     boolean partial =
         term.state()
             .extent(pid)
@@ -119,12 +128,14 @@ public final class ReplicaMover {
         pid,
         closed -> {
           var others = closed.current().stream().filter(other -> !other.equals(node)).toList();
-          return ReplicaHealthCheck.run(term, closed, others.stream().filter(detector::isResponsive).toList())
+          return ReplicaHealthCheck.run(
+                  term, closed, others.stream().filter(detector::isResponsive).toList())
               .thenCompose(check -> dropIfSafe(check, node, others));
         });
   }
 
-  private CompletableFuture<Ack> dropIfSafe(ReplicaHealthCheck check, String node, List<String> others) {
+  private CompletableFuture<Ack> dropIfSafe(
+      ReplicaHealthCheck check, String node, List<String> others) {
     var extent = check.extent();
     var healthy = check.nodes(ReplicaHealthCheck.ReplicaHealth.HEALTHY);
     var unconfirmed = others.stream().filter(other -> !healthy.contains(other)).toList();
@@ -132,7 +143,8 @@ public final class ReplicaMover {
         .filter(check.healthByNode()::containsKey)
         .forEach(other -> repairer.markSuspect(extent.pid(), other));
     if (healthy.size() >= extent.replicas()) {
-      return term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), node, false));
+      return term.commit(
+          new MetadataCommand.DropReplica(extent.pid(), extent.version(), node, false));
     }
     return ClusterException.failure(
         unconfirmed.isEmpty() ? Code.STALE : Code.BUSY,

@@ -5,11 +5,11 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.lease.DrainCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
@@ -59,7 +59,11 @@ public final class ReplicaRepairer {
   private int running;
   private long repairedReplicas;
 
-  public ReplicaRepairer(LeaderTerm term, FailureDetector detector, DrainCoordinator drainCoordinator, ResyncCoordinator resyncCoordinator) {
+  public ReplicaRepairer(
+      LeaderTerm term,
+      FailureDetector detector,
+      DrainCoordinator drainCoordinator,
+      ResyncCoordinator resyncCoordinator) {
     this.term = term;
     this.detector = detector;
     this.drainCoordinator = drainCoordinator;
@@ -92,7 +96,8 @@ public final class ReplicaRepairer {
     }
     markSuspect(pid, node);
     return resyncCoordinator
-        .reconcile(extent, node, term.state().lastCommandIndex(), extent.generation(), List.of(node))
+        .reconcile(
+            extent, node, term.state().lastCommandIndex(), extent.generation(), List.of(node))
         .thenCompose(last ->
             ReplicaHealthCheck.run(term, extent, List.of(node))
                 .thenCompose(after ->
@@ -100,8 +105,8 @@ public final class ReplicaRepairer {
                         ? ClusterException.failure(
                             Code.DAMAGED,
                             ("fragment %d is damaged, and too few other fragments are"
-                                + " available to rebuild it; bring datanodes back, or upload its"
-                                + " files again")
+                                    + " available to rebuild it; bring datanodes back, or upload its"
+                                    + " files again")
                                 .formatted(pid))
                         : CompletableFuture.completedFuture(
                             new FileRequest.RepairFragmentReply(node, last.copiedBytes()))));
@@ -113,7 +118,9 @@ public final class ReplicaRepairer {
 
   public int damagedExtents() {
     return (int)
-        healthChecks().filter(check -> !check.nodes(ReplicaHealthCheck.ReplicaHealth.DAMAGED).isEmpty()).count();
+        healthChecks()
+            .filter(check -> !check.nodes(ReplicaHealthCheck.ReplicaHealth.DAMAGED).isEmpty())
+            .count();
   }
 
   /// Returns the extents whose datanodes are up but have all lost their replica.
@@ -147,7 +154,8 @@ public final class ReplicaRepairer {
       if (running + due.size() >= MAX_RUNNING) {
         break;
       }
-      var backoff = term.timings().replica().multipliedBy(Math.min(task.failures, MAX_BACKOFF_FACTOR));
+      var backoff =
+          term.timings().replica().multipliedBy(Math.min(task.failures, MAX_BACKOFF_FACTOR));
       if (!task.running && (task.failures == 0 || term.hasElapsed(backoff, task.failedNanos))) {
         due.add(entry.getKey());
       }
@@ -175,8 +183,11 @@ public final class ReplicaRepairer {
                         closed ->
                             inspect(closed, task)
                                 .thenCompose(again ->
-                                    nextAction(again).map(Supplier::get).orElseGet(ClusterFutures::done))));
-    term.onComplete(work, _ -> finish(pid, task, null), failure -> finish(pid, task, failure.getMessage()));
+                                    nextAction(again)
+                                        .map(Supplier::get)
+                                        .orElseGet(ClusterFutures::done))));
+    term.onComplete(
+        work, _ -> finish(pid, task, null), failure -> finish(pid, task, failure.getMessage()));
   }
 
   private void finish(long pid, RepairTask task, @Nullable String failure) {
@@ -195,11 +206,14 @@ public final class ReplicaRepairer {
   private CompletableFuture<ReplicaHealthCheck> inspect(ExtentMetadata extent, RepairTask task) {
     var suspected = List.copyOf(task.suspects);
     task.suspects.clear();
-    return ReplicaHealthCheck.run(term, extent, extent.current().stream().filter(detector::isResponsive).toList())
+    return ReplicaHealthCheck.run(
+            term, extent, extent.current().stream().filter(detector::isResponsive).toList())
         .thenApply(check -> {
           for (var node : extent.current()) {
             var health = check.healthByNode().get(node);
-            if (health == null ? suspected.contains(node) : health != ReplicaHealthCheck.ReplicaHealth.HEALTHY) {
+            if (health == null
+                ? suspected.contains(node)
+                : health != ReplicaHealthCheck.ReplicaHealth.HEALTHY) {
               task.suspects.add(node);
             }
           }
@@ -222,7 +236,8 @@ public final class ReplicaRepairer {
     return Optional.empty();
   }
 
-  private static CompletableFuture<Ack> failIfUnresolved(ReplicaHealthCheck check, RepairTask task) {
+  private static CompletableFuture<Ack> failIfUnresolved(
+      ReplicaHealthCheck check, RepairTask task) {
     if (task.suspects.isEmpty()) {
       return ClusterFutures.done();
     }
@@ -266,7 +281,7 @@ public final class ReplicaRepairer {
             return ClusterException.failure(
                 Code.DAMAGED,
                 ("the replica on %s is damaged, and no reachable replica has the affected"
-                    + " blocks; bring one back, or restore from a backup")
+                        + " blocks; bring one back, or restore from a backup")
                     .formatted(node));
           }
           boolean fragment = term.state().stripes().ofFragment(extent.pid()).isPresent();

@@ -27,7 +27,11 @@ public final class ResyncCoordinator {
 
   /// Updates a current replica in place, taking each block from the first source that can read it.
   public CompletableFuture<DatanodeRequest.ResyncProgress> reconcile(
-      ExtentMetadata extent, String node, long commandIndex, long generation, List<String> sources) {
+      ExtentMetadata extent,
+      String node,
+      long commandIndex,
+      long generation,
+      List<String> sources) {
     var request =
         new DatanodeRequest.Resync(
             extent.pid(),
@@ -100,7 +104,8 @@ public final class ResyncCoordinator {
 
   /// Adds the stripe as a source, to reconstruct the blocks of a fragment that no replica can
   /// supply.
-  private DatanodeRequest<DatanodeRequest.ResyncProgress> withStripe(DatanodeRequest.Resync resync) {
+  private DatanodeRequest<DatanodeRequest.ResyncProgress> withStripe(
+      DatanodeRequest.Resync resync) {
     var stripe = term.state().stripes().ofFragment(resync.pid());
     if (stripe.isEmpty()
         || (resync.mode() != DatanodeRequest.ResyncMode.RECONCILE && !resync.sources().isEmpty())) {

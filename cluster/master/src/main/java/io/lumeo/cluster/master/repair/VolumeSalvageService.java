@@ -1,17 +1,17 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.problem.RemedyAction;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +26,11 @@ public final class VolumeSalvageService {
   private final ReplicaRepairer repairer;
   private final VolumeChangeCoordinator changeCoordinator;
 
-  public VolumeSalvageService(LeaderTerm term, FailureDetector detector, ReplicaRepairer repairer, VolumeChangeCoordinator changeCoordinator) {
+  public VolumeSalvageService(
+      LeaderTerm term,
+      FailureDetector detector,
+      ReplicaRepairer repairer,
+      VolumeChangeCoordinator changeCoordinator) {
     this.term = term;
     this.state = term.state();
     this.detector = detector;

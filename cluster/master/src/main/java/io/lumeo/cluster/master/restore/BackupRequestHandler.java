@@ -8,10 +8,10 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.lease.DrainCoordinator;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.problem.Problem;
 import java.io.ByteArrayOutputStream;
@@ -48,7 +48,8 @@ public final class BackupRequestHandler {
 
   private long heldNanos;
 
-  public BackupRequestHandler(LeaderTerm term, DrainCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
+  public BackupRequestHandler(
+      LeaderTerm term, DrainCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -89,7 +90,8 @@ public final class BackupRequestHandler {
 
   public Stream<Problem> problems() {
     return Stream.concat(
-        orphanTracker.problems(), state.dataBackup().stream().map(_ -> ClusterProblems.backupRunning()));
+        orphanTracker.problems(),
+        state.dataBackup().stream().map(_ -> ClusterProblems.backupRunning()));
   }
 
   private CompletableFuture<Ack> freeze(String id) {
@@ -116,7 +118,8 @@ public final class BackupRequestHandler {
     } catch (IOException e) {
       throw new AssertionError("in-memory write failed", e);
     }
-    images.putIfAbsent(id, new CachedSnapshot(MemorySegment.ofArray(bytes.toByteArray()), term.nanos()));
+    images.putIfAbsent(
+        id, new CachedSnapshot(MemorySegment.ofArray(bytes.toByteArray()), term.nanos()));
     if (images.size() > MAX_IMAGES) {
       images.pollFirstEntry();
     }

@@ -7,11 +7,11 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.RestoreReport;
@@ -71,7 +71,11 @@ public final class OrphanExtentTracker {
   CompletableFuture<Ack> adopt(AdminRequest.Adopt request) {
     return term.commit(
         new MetadataCommand.AdoptOrphans(
-            request.orphanId(), request.uuid(), request.name(), request.baseSnapshot(), term.loop().now()));
+            request.orphanId(),
+            request.uuid(),
+            request.name(),
+            request.baseSnapshot(),
+            term.loop().now()));
   }
 
   CompletableFuture<Ack> discard(String id) {

@@ -9,18 +9,18 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderRole;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
-import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ReplicaReportSet;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.problem.Problem;
@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The leader role that restores the masters' state from a backup. It lists every datanode's
-/// replicas, [reconciles][RestoreReconciler] them with the backup, and loads the result through the log.
-/// Until then the state is empty and nothing is served or deleted, so a new leader simply starts
-/// over.
+/// replicas, [reconciles][RestoreReconciler] them with the backup, and loads the result through the
+/// log. Until then the state is empty and nothing is served or deleted, so a new leader simply
+/// starts over.
 public final class RestoreLeaderRole implements LeaderRole {
   private static final Logger LOG = System.getLogger(RestoreLeaderRole.class.getName());
 
@@ -54,7 +54,9 @@ public final class RestoreLeaderRole implements LeaderRole {
   private static final int PAGE_SIZE = 1000;
 
   private record DatanodeListing(
-      DatanodeStatus status, DatanodeRequest.HighWaterMarks highest, List<ReplicaReport> replicas) {}
+      DatanodeStatus status,
+      DatanodeRequest.HighWaterMarks highest,
+      List<ReplicaReport> replicas) {}
 
   private final LeaderTerm term;
   private final DuplicateDatanodeDetector duplicateDetector;
@@ -102,7 +104,9 @@ public final class RestoreLeaderRole implements LeaderRole {
           ClusterException.failure(
               Code.BUSY,
               "the masters are being restored from a backup",
-              RemedyAction.SHOW_RESTORE.of().withInstruction("check the progress with '{command}'"));
+              RemedyAction.SHOW_RESTORE
+                  .of()
+                  .withInstruction("check the progress with '{command}'"));
     };
   }
 
@@ -119,7 +123,9 @@ public final class RestoreLeaderRole implements LeaderRole {
     }
     return completedFuture(
         new MasterRequest.HeartbeatReply(
-            term.log().status().members().stream().map(ReplicatedLog.RaftMember::address).toList()));
+            term.log().status().members().stream()
+                .map(ReplicatedLog.RaftMember::address)
+                .toList()));
   }
 
   /// A restart invalidates the listing, because the datanode may have regained a disk.
@@ -129,7 +135,8 @@ public final class RestoreLeaderRole implements LeaderRole {
   }
 
   private CompletableFuture<DatanodeListing> list(DatanodeStatus status) {
-    return term.call(status.address(), new DatanodeRequest.GetHighWaterMarks(), term.timings().down())
+    return term.call(
+            status.address(), new DatanodeRequest.GetHighWaterMarks(), term.timings().down())
         .thenCompose(highest -> fetchPage(new DatanodeListing(status, highest, new ArrayList<>())));
   }
 
@@ -166,7 +173,7 @@ public final class RestoreLeaderRole implements LeaderRole {
     if (backup == null) {
       return List.of(
           ("master %s is the leader but has no backup; unpack it there too, and restart"
-              + " that master")
+                  + " that master")
               .formatted(term.log().status().self()));
     }
     var reasons = new ArrayList<>(duplicateDetector.problems().map(Problem::message).toList());
@@ -206,7 +213,8 @@ public final class RestoreLeaderRole implements LeaderRole {
                   "the masters have been restored; see %s"
                       .formatted(RemedyAction.SHOW_RESTORE.of().command())),
           failure -> {
-            LOG.log(Level.WARNING, () -> "restore failed and will be retried: " + failure.getMessage());
+            LOG.log(
+                Level.WARNING, () -> "restore failed and will be retried: " + failure.getMessage());
             lastFailure = failure.getMessage();
             loading = false;
           });

@@ -23,7 +23,8 @@ class LeaderTermTest {
   @Test
   void proceduresStopWhenTheTermEnds() {
     var timer = master.term.sleep(Duration.ofMillis(10));
-    var reply = master.term.callDatanode("a", new DatanodeRequest.Ping(null), Duration.ofMillis(100));
+    var reply =
+        master.term.callDatanode("a", new DatanodeRequest.Ping(null), Duration.ofMillis(100));
     master.term.end();
     master.passMillis(1000);
     assertThat(timer).isNotDone();

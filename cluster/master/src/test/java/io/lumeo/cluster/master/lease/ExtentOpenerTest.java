@@ -7,10 +7,10 @@ import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -19,10 +19,14 @@ class ExtentOpenerTest {
   private final MasterFixture master = new MasterFixture();
   private final LeaderTerm term = master.term;
   private final ExtentOpener extentOpener =
-      new ExtentOpener(term, new ExtentOpenBarrier(term), new ReplicaFencer(term, new FailureDetector(term)));
+      new ExtentOpener(
+          term, new ExtentOpenBarrier(term), new ReplicaFencer(term, new FailureDetector(term)));
   private final VolumeLease lease =
       new VolumeLease(
-          "v", master.await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1))).commandIndex());
+          "v",
+          master
+              .await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1)))
+              .commandIndex());
 
   @Test
   void aRetryGetsTheSameGeneration() {
@@ -41,7 +45,9 @@ class ExtentOpenerTest {
   @Test
   void aReplicaThatCannotBePreparedIsNotCurrent() {
     master.network.cut("m", "a");
-    assertThat(master.await(open(0)).current()).extracting(ReplicaLocation::node).containsOnly("b", "c");
+    assertThat(master.await(open(0)).current())
+        .extracting(ReplicaLocation::node)
+        .containsOnly("b", "c");
   }
 
   @Test

@@ -6,12 +6,12 @@ import io.lumeo.cluster.master.MasterFixture;
 import io.lumeo.cluster.master.leader.LeaderTerm;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.master.repair.ResyncCoordinator;
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +27,10 @@ class ExtentRecoveryManagerTest {
   @BeforeEach
   void loseTheWriter() {
     var fencer = new ReplicaFencer(term, new FailureDetector(term));
-    long epoch = master.await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1))).commandIndex();
+    long epoch =
+        master
+            .await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1)))
+            .commandIndex();
     var open = new MasterRequest.OpenSlot(new VolumeLease("v", epoch), 0, 0, List.of());
     slot = master.await(new ExtentOpener(term, new ExtentOpenBarrier(term), fencer).open(open));
     master.await(term.commit(new MetadataCommand.EndLease("v", epoch)));
@@ -38,7 +41,8 @@ class ExtentRecoveryManagerTest {
   void laggingReplicaResyncsFromMostAdvanced() {
     Map.of("a", 4, "b", 5, "c", 5)
         .forEach((node, sequence) ->
-            master.positions.put(node, new DatanodeRequest.SessionPosition(slot.generation(), sequence)));
+            master.positions.put(
+                node, new DatanodeRequest.SessionPosition(slot.generation(), sequence)));
     var extent = recover();
     assertThat(master.syncSources).isEqualTo(Map.of("a", List.of("b", "c", "a")));
     assertThat(extent.phase()).isEqualTo(ExtentMetadata.Phase.CLOSED);

@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class LeaseManagerTest {
   private final MasterFixture master = new MasterFixture();
-  private final LeaseManager leaseManager = new LeaseManager(master.term, new GatewayRegistry(master.term));
+  private final LeaseManager leaseManager =
+      new LeaseManager(master.term, new GatewayRegistry(master.term));
   private final VolumeLease first = master.await(acquire("g1", 1)).lease();
 
   @Test

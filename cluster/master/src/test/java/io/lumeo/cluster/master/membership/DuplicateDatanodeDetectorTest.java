@@ -3,9 +3,9 @@ package io.lumeo.cluster.master.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
+import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Ack;
 import org.junit.jupiter.api.Test;
 
 class DuplicateDatanodeDetectorTest {

@@ -16,7 +16,8 @@ public final class BackupCodec {
     switch (command) {
       case MetadataCommand.FreezeExtents c -> out.number(70).text(c.backup());
       case MetadataCommand.ThawExtents c -> out.number(71).text(c.backup());
-      case MetadataCommand.LoadState c -> out.number(72).number(c.part()).text(c.base64()).flag(c.last());
+      case MetadataCommand.LoadState c ->
+          out.number(72).number(c.part()).text(c.base64()).flag(c.last());
       case MetadataCommand.AdmitDatanode c -> out.number(73).text(c.node());
       case MetadataCommand.AdoptOrphans c ->
           out.number(74)
@@ -36,7 +37,8 @@ public final class BackupCodec {
       case 72 -> new MetadataCommand.LoadState(in.integer(), in.text(), in.flag());
       case 73 -> new MetadataCommand.AdmitDatanode(in.text());
       case 74 ->
-          new MetadataCommand.AdoptOrphans(in.text(), in.text(), in.text(), in.optionalText(), in.instant());
+          new MetadataCommand.AdoptOrphans(
+              in.text(), in.text(), in.text(), in.optionalText(), in.instant());
       case 75 -> new MetadataCommand.DiscardOrphans(in.text());
       default -> throw new AssertionError(kind + " is not a backup command");
     };

@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A decoder for the output of an [BinaryEncoder]. All read methods throw [IllegalArgumentException] on
-/// malformed input. Not thread-safe.
+/// A decoder for the output of an [BinaryEncoder]. All read methods throw
+/// [IllegalArgumentException] on malformed input. Not thread-safe.
 public final class BinaryDecoder {
   private final List<String> texts = new ArrayList<>();
   private byte[] bytes;

@@ -6,11 +6,11 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.files.FileSpanRow;
-import io.lumeo.cluster.metadata.files.UploadRow;
 import io.lumeo.cluster.metadata.files.FileVersionRow;
+import io.lumeo.cluster.metadata.files.UploadRow;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -20,10 +20,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The snapshot codec for [FileMetadataTables], whose output follows that of [MetadataSnapshotCodec]. It writes
-/// segments, spans, versions, pending uploads, multipart uploads, rules, properties and recent
-/// changes, each as a count followed by rows, using [SnapshotFrameCodec]. Reference counts are recomputed on
-/// load.
+/// The snapshot codec for [FileMetadataTables], whose output follows that of
+/// [MetadataSnapshotCodec]. It writes segments, spans, versions, pending uploads, multipart
+/// uploads, rules, properties and recent changes, each as a count followed by rows, using
+/// [SnapshotFrameCodec]. Reference counts are recomputed on load.
 final class FileTablesCodec {
 
   private FileTablesCodec() {}

@@ -1,22 +1,22 @@
 package io.lumeo.cluster.metadata.codec;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.VolumeLease;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 
 /// The codec for snapshots of the masters' state. A header is followed by datanodes, extents,
 /// volumes, leases, tokens, enrolled peers, recent changes and stale lineages, each as a count
-/// followed by rows. It uses [SnapshotFrameCodec], and never splits a row across frames. Indexes and reference
-/// counts are recomputed on load.
+/// followed by rows. It uses [SnapshotFrameCodec], and never splits a row across frames. Indexes
+/// and reference counts are recomputed on load.
 public final class MetadataSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
@@ -50,9 +50,10 @@ public final class MetadataSnapshotCodec {
   /// Reads a snapshot.
   ///
   /// @throws ClusterException `DAMAGED` if it is corrupt, `INVALID` if it has a different format or
-  ///     geometry
+  ///   geometry
   /// @throws IOException if the stream cannot be read
-  public static MetadataTables read(ExtentGeometry geometry, InputStream stream) throws IOException {
+  public static MetadataTables read(ExtentGeometry geometry, InputStream stream)
+      throws IOException {
     try {
       return new TableReader(new MetadataTables(geometry), stream).run();
     } catch (IllegalArgumentException e) {
@@ -123,7 +124,8 @@ public final class MetadataSnapshotCodec {
       out.list(Arrays.asList(row.slots), extent -> out.number(extent.pid));
       writeNumbers(row.cow.toLongArray());
       out.list(
-          row.pendingChildren.entrySet(), each -> out.number(each.getKey()).number(each.getValue().pid));
+          row.pendingChildren.entrySet(),
+          each -> out.number(each.getKey()).number(each.getValue().pid));
       writeNumbers(row.active.page(0, row.active.size()));
     }
 
@@ -205,7 +207,7 @@ public final class MetadataSnapshotCodec {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, but this release supports"
-                + " format %d; upgrade Lumeo")
+                    + " format %d; upgrade Lumeo")
                 .formatted(format, FORMAT));
       }
       var geometry = new ExtentGeometry(in.integer(), in.integer());
@@ -243,7 +245,8 @@ public final class MetadataSnapshotCodec {
 
     private void readExtent() {
       previousPid += in.number();
-      var extent = new ExtentRow(previousPid, in.number(), readLineage(), in.constant(PROVISIONINGS));
+      var extent =
+          new ExtentRow(previousPid, in.number(), readLineage(), in.constant(PROVISIONINGS));
       extent.phase = in.constant(PHASES);
       extent.debt = in.flag();
       extent.generation = in.number();
@@ -301,11 +304,13 @@ public final class MetadataSnapshotCodec {
     private void readToken() {
       tables.tokens.put(
           in.text(),
-          new MetadataTables.JoinTokenRow(in.constant(PeerIdentity.Role.values()), in.instant(), in.optionalText()));
+          new MetadataTables.JoinTokenRow(
+              in.constant(PeerIdentity.Role.values()), in.instant(), in.optionalText()));
     }
 
     private void readPeer() {
-      tables.enrolled.put(new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()), in.integer());
+      tables.enrolled.put(
+          new PeerIdentity(in.constant(PeerIdentity.Role.values()), in.text()), in.integer());
     }
 
     private VolumeLineage readLineage() {

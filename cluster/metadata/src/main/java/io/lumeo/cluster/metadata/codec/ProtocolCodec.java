@@ -13,7 +13,8 @@ public final class ProtocolCodec {
           write(out.number(1).text(c.uuid()).text(c.name()).number(c.sizeBytes()), c.options())
               .texts(c.tags());
       case ClusterVolumeChange.Grow c -> out.number(2).text(c.volume()).number(c.sizeBytes());
-      case ClusterVolumeChange.Snapshot c -> out.number(3).list(c.snapshots(), each -> write(out, each));
+      case ClusterVolumeChange.Snapshot c ->
+          out.number(3).list(c.snapshots(), each -> write(out, each));
       case ClusterVolumeChange.Clone c ->
           out.number(4)
               .text(c.source())
@@ -40,7 +41,8 @@ public final class ProtocolCodec {
     int kind = in.integer();
     return switch (kind) {
       case 1 ->
-          new ClusterVolumeChange.Create(in.text(), in.text(), in.number(), readOptions(in), in.sortedTexts());
+          new ClusterVolumeChange.Create(
+              in.text(), in.text(), in.number(), readOptions(in), in.sortedTexts());
       case 2 -> new ClusterVolumeChange.Grow(in.text(), in.number());
       case 3 -> new ClusterVolumeChange.Snapshot(in.list(() -> readSnapshot(in)));
       case 4 ->

@@ -59,7 +59,7 @@ final class SnapshotFrameCodec {
         "the master's metadata snapshot is damaged: "
             + reason
             + "; remove this master and add it again so that it copies the state from"
-                + " the others");
+            + " the others");
   }
 
   /// Allocates no more than the stream contains, even if the length is corrupt.

@@ -8,8 +8,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
@@ -46,7 +46,8 @@ public final class FileChangeHandler {
   /// Applies a change and returns the id for its reply.
   ///
   /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
-  public static long commit(MetadataTables tables, MetadataCommand.ChangeFiles command) throws ClusterException {
+  public static long commit(MetadataTables tables, MetadataCommand.ChangeFiles command)
+      throws ClusterException {
     var recent = tables.files.recentChanges;
     var earlier = recent.get(command.id());
     if (earlier != null) {
@@ -144,7 +145,8 @@ public final class FileChangeHandler {
   // Files
 
   private void put(FileChange.Put change) throws ClusterException {
-    var packed = FileVersionRow.pack(change.content().etag(), FilePaths.validate(change.metadata()));
+    var packed =
+        FileVersionRow.pack(change.content().etag(), FilePaths.validate(change.metadata()));
     var spans = spans(change.content());
     publish(change.path(), change.precondition(), packed, spans);
     releaseContent(change.content(), spans);
@@ -163,7 +165,8 @@ public final class FileChangeHandler {
     publish(change.path(), change.precondition(), packed, source.spans);
   }
 
-  private void publish(String path, FilePrecondition precondition, byte[] packed, List<FileSpanRow> spans)
+  private void publish(
+      String path, FilePrecondition precondition, byte[] packed, List<FileSpanRow> spans)
       throws ClusterException {
     requireMemory();
     checkPrecondition(precondition, FilePaths.validate(path));
@@ -222,7 +225,8 @@ public final class FileChangeHandler {
     }
   }
 
-  private void checkPrecondition(FilePrecondition precondition, String path) throws ClusterException {
+  private void checkPrecondition(FilePrecondition precondition, String path)
+      throws ClusterException {
     var row = files.current.get(path);
     switch (precondition) {
       case FilePrecondition.None _ -> {}
@@ -237,7 +241,8 @@ public final class FileChangeHandler {
         }
         if (!row.etag().equals(etag)) {
           throw new ClusterException(
-              Code.STALE, "file %s was modified concurrently; check it and try again".formatted(path));
+              Code.STALE,
+              "file %s was modified concurrently; check it and try again".formatted(path));
         }
       }
     }
@@ -248,7 +253,8 @@ public final class FileChangeHandler {
   private void beginUpload(FileChange.BeginUpload change) throws ClusterException {
     requireMemory();
     var path = FilePaths.validate(change.path());
-    files.add(new UploadRow(new MultipartUpload(id, path, at, FilePaths.validate(change.metadata()))));
+    files.add(
+        new UploadRow(new MultipartUpload(id, path, at, FilePaths.validate(change.metadata()))));
   }
 
   private void putPart(FileChange.PutPart change) throws ClusterException {
@@ -332,7 +338,9 @@ public final class FileChangeHandler {
     }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
       throw new ClusterException(
-          Code.REFUSED, "the limit of %d directory rules has been reached; remove some first".formatted(MAX_RULES));
+          Code.REFUSED,
+          "the limit of %d directory rules has been reached; remove some first"
+              .formatted(MAX_RULES));
     }
     files.rules.put(rule.prefix(), rule);
   }
@@ -357,12 +365,15 @@ public final class FileChangeHandler {
   }
 
   private static DirectoryRule versioned(String directory, DirectoryRule template) {
-    return new DirectoryRule(directory, DirectoryRule.FOREVER, template.keepTrash(), template.redundancy());
+    return new DirectoryRule(
+        directory, DirectoryRule.FOREVER, template.keepTrash(), template.redundancy());
   }
 
   private static String directory(String bucket) throws ClusterException {
     if (FilePaths.validate(bucket).contains("/")) {
-      throw invalid("invalid bucket name '%s': expected a top-level directory name without a slash".formatted(bucket));
+      throw invalid(
+          "invalid bucket name '%s': expected a top-level directory name without a slash"
+              .formatted(bucket));
     }
     return bucket + "/";
   }
@@ -381,7 +392,8 @@ public final class FileChangeHandler {
     }
     if (!Objects.equals(files.properties.get(key), change.expected())) {
       throw new ClusterException(
-          Code.STALE, "property %s was modified concurrently; check it and try again".formatted(key));
+          Code.STALE,
+          "property %s was modified concurrently; check it and try again".formatted(key));
     }
     files.setProperty(key, value);
   }
@@ -392,7 +404,9 @@ public final class FileChangeHandler {
           Code.NO_SPACE,
           "the masters have reached their memory limit with %d file versions"
               .formatted(files.versions.size()),
-          RemedyAction.DELETE_FILES.of().withInstruction("permanently delete some with '{command}'"));
+          RemedyAction.DELETE_FILES
+              .of()
+              .withInstruction("permanently delete some with '{command}'"));
     }
   }
 

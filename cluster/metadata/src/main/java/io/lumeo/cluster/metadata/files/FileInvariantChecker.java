@@ -29,10 +29,15 @@ public final class FileInvariantChecker {
       }
       var volume = tables.volumes.get(segment.volume());
       if (volume == null || volume.volume.snapshot() != (segment.sealedAt != null)) {
-        found.add("segment " + segment.id + " must have a volume, which is a snapshot if and only if the segment is sealed");
+        found.add(
+            "segment "
+                + segment.id
+                + " must have a volume, which is a snapshot if and only if the segment is sealed");
       }
     }
-    refCounts.keySet().forEach(span -> found.add(span.view() + " is still referenced but was garbage-collected"));
+    refCounts
+        .keySet()
+        .forEach(span -> found.add(span.view() + " is still referenced but was garbage-collected"));
     files.history.forEach((path, rows) -> {
       if (!files.current.containsKey(path) && !rows.getLast().deleteMarker) {
         found.add("file " + path + " is neither current nor deleted");

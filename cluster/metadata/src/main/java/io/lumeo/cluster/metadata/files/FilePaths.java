@@ -46,7 +46,7 @@ public final class FilePaths {
       throw new ClusterException(
           Code.INVALID,
           ("file metadata of %2$d bytes exceeds the limit of %1$d bytes; store the rest in"
-              + " the file")
+                  + " the file")
               .formatted(FileVersion.MAX_METADATA_BYTES, bytes));
     }
     return Collections.unmodifiableSortedMap(new TreeMap<>(metadata));

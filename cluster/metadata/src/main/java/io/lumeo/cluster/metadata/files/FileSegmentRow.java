@@ -1,9 +1,9 @@
 package io.lumeo.cluster.metadata.files;
 
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

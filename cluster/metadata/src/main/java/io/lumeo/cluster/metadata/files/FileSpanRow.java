@@ -4,8 +4,8 @@ import io.lumeo.cluster.protocol.files.FileSpan;
 import java.util.Arrays;
 import java.util.List;
 
-/// The mutable state of a [FileSpan], shared by versions, parts and pending uploads. Compaction updates
-/// its location for all of them.
+/// The mutable state of a [FileSpan], shared by versions, parts and pending uploads. Compaction
+/// updates its location for all of them.
 public final class FileSpanRow {
   public final int lengthBytes;
   public final int[] checksums;

@@ -101,7 +101,9 @@ public final class FileVersionRow {
     var positions = new long[Math.ceilDiv(spans.size(), INDEX_INTERVAL)];
     for (int at = 1; at < positions.length; at++) {
       positions[at] =
-          positions[at - 1] + FileSpanRow.totalBytes(spans.subList((at - 1) * INDEX_INTERVAL, at * INDEX_INTERVAL));
+          positions[at - 1]
+              + FileSpanRow.totalBytes(
+                  spans.subList((at - 1) * INDEX_INTERVAL, at * INDEX_INTERVAL));
     }
     return positions;
   }

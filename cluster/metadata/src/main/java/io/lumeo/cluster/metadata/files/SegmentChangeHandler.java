@@ -7,8 +7,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -37,7 +37,8 @@ final class SegmentChangeHandler {
               .formatted(redundancy.replicas(), MAX_REPLICAS));
     }
     if (redundancy.erasureCoding() != null) {
-      StripeCommandHandler.validateScheme(redundancy.erasureCoding().data(), redundancy.erasureCoding().parity());
+      StripeCommandHandler.validateScheme(
+          redundancy.erasureCoding().data(), redundancy.erasureCoding().parity());
     }
   }
 
@@ -55,7 +56,8 @@ final class SegmentChangeHandler {
   void seal(long id) throws ClusterException {
     var segment = segment(id);
     if (segment.sealedAt == null) {
-      change(new ClusterVolumeChange.Update(segment.volume(), null, List.of(), List.of(), null, true));
+      change(
+          new ClusterVolumeChange.Update(segment.volume(), null, List.of(), List.of(), null, true));
       segment.sealedAt = at;
       files.index(segment);
     }
@@ -66,7 +68,8 @@ final class SegmentChangeHandler {
     if (span == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "segment %d no longer has a span at offset %d".formatted(change.segment(), change.offset()));
+          "segment %d no longer has a span at offset %d"
+              .formatted(change.segment(), change.offset()));
     }
     var copy = validateSpan(change.written());
     if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
@@ -106,7 +109,8 @@ final class SegmentChangeHandler {
     if (span.offset() < 0
         || span.lengthBytes() < 1
         || span.lengthBytes() > Math.min(FileSpan.maxBytes(geometry), limit - span.offset())
-        || span.checksums().size() != Math.ceilDiv(span.lengthBytes(), FileSpan.chunkBytes(geometry))) {
+        || span.checksums().size()
+            != Math.ceilDiv(span.lengthBytes(), FileSpan.chunkBytes(geometry))) {
       throw new ClusterException(Code.INVALID, span + " does not fit its segment");
     }
     var checksums = span.checksums().stream().mapToInt(Integer::intValue).toArray();

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.metadata.placement;
 
+import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.PlacementViolationPage;
 import io.lumeo.cluster.metadata.ReplicaMove;
-import io.lumeo.cluster.metadata.ExtentProvisioning;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -48,7 +48,8 @@ public final class RebalancePlanner {
         Comparator.<DatanodeRow, Boolean>comparing(node -> !node.up)
             .thenComparing(node -> !isOnlyLocal(node, extent, located))
             .thenComparingInt(node -> ReplicaPlacementPolicy.colocationScore(node, located))
-            .thenComparingInt(node -> ReplicaPlacementPolicy.colocationScore(node, tables.siblingFragmentNodes(extent)))
+            .thenComparingInt(node ->
+                ReplicaPlacementPolicy.colocationScore(node, tables.siblingFragmentNodes(extent)))
             .thenComparing(node -> !ReplicaPlacementPolicy.holdsParent(node, extent))
             .thenComparingDouble(node -> node.space.utilization(0))
             .thenComparing(DatanodeRow::id));
@@ -119,7 +120,8 @@ public final class RebalancePlanner {
   /// datanode exists.
   private boolean isMisplacedFragment(ExtentRow extent, List<DatanodeRow> nodes) {
     return extent.stripe() != null
-        && nodes.stream().anyMatch(to -> improvesSpread(to, tables.located(extent).getFirst(), extent));
+        && nodes.stream()
+            .anyMatch(to -> improvesSpread(to, tables.located(extent).getFirst(), extent));
   }
 
   private boolean improvesSpread(DatanodeRow to, DatanodeRow from, ExtentRow extent) {
@@ -127,7 +129,8 @@ public final class RebalancePlanner {
     others.remove(from);
     others.addAll(tables.siblingFragmentNodes(extent));
     return extent.replicaIndex(to) < 0
-        && ReplicaPlacementPolicy.colocationScore(to, others) < ReplicaPlacementPolicy.colocationScore(from, others)
+        && ReplicaPlacementPolicy.colocationScore(to, others)
+            < ReplicaPlacementPolicy.colocationScore(from, others)
         && tables.satisfiesAntiAffinity(to, extent);
   }
 
@@ -164,8 +167,13 @@ public final class RebalancePlanner {
     var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, MAX_CANDIDATES));
     candidates.addAll(tables.rows(from.located, 0, MAX_CANDIDATES - candidates.size()));
     for (var extent : candidates) {
-      var to = isReservation(extent) ? new ReplicaPlacementPolicy(tables).chooseReplacement(from, extent) : null;
-      if (to != null && targets.contains(to) && improvesBalance(tables.geometry.extentBytes(), from, to)) {
+      var to =
+          isReservation(extent)
+              ? new ReplicaPlacementPolicy(tables).chooseReplacement(from, extent)
+              : null;
+      if (to != null
+          && targets.contains(to)
+          && improvesBalance(tables.geometry.extentBytes(), from, to)) {
         return Optional.of(move(List.of(extent), from, to));
       }
     }
@@ -238,7 +246,8 @@ public final class RebalancePlanner {
         && extent.replicas.length == extent.lineage.replicas
         && tables.accounting.upReplicas(extent) == extent.replicas.length
         && (!isOnlyLocal(from, extent, others) || to.isLocalTo(extent.lineage))
-        && ReplicaPlacementPolicy.colocationScore(to, others) <= ReplicaPlacementPolicy.colocationScore(from, others);
+        && ReplicaPlacementPolicy.colocationScore(to, others)
+            <= ReplicaPlacementPolicy.colocationScore(from, others);
   }
 
   private static boolean isOnlyLocal(DatanodeRow node, ExtentRow extent, List<DatanodeRow> others) {

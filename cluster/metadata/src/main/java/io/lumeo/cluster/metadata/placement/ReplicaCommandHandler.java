@@ -2,10 +2,10 @@ package io.lumeo.cluster.metadata.placement;
 
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 
@@ -32,7 +32,7 @@ public final class ReplicaCommandHandler {
   /// Assigns an extent to a datanode.
   ///
   /// @throws ClusterException if either does not exist, the extent was never opened, or the
-  ///     datanode is already current, full, or on a machine with another fragment of the stripe
+  ///   datanode is already current, full, or on a machine with another fragment of the stripe
   public long add(MetadataCommand.AddReplica command) throws ClusterException {
     var extent = tables.extent(command.pid());
     var node = tables.node(command.node());
@@ -47,12 +47,18 @@ public final class ReplicaCommandHandler {
     if (extent.replicaIndex(node) < 0) {
       if (!tables.satisfiesAntiAffinity(node, extent)) {
         throw new ClusterException(
-            Code.STALE, "the machine of " + node.id() + " already has a fragment of this stripe; choose another datanode");
+            Code.STALE,
+            "the machine of "
+                + node.id()
+                + " already has a fragment of this stripe; choose another datanode");
       }
       if (!new ReplicaPlacementPolicy(tables).hasCapacityForCopy(node, extent)) {
         throw new ClusterException(
             Code.NO_SPACE,
-            node.id() + " has no free space for extent " + extent.pid + "; choose another datanode");
+            node.id()
+                + " has no free space for extent "
+                + extent.pid
+                + "; choose another datanode");
       }
       var nodes = tables.located(extent);
       nodes.add(node);
@@ -70,7 +76,7 @@ public final class ReplicaCommandHandler {
   /// Marks a resynced replica as current.
   ///
   /// @throws ClusterException if the replica does not exist, or the extent has changed, is active
-  ///     or was never opened
+  ///   or was never opened
   public long markCurrent(MetadataCommand.MarkReplicaCurrent command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = requireAssigned(command.pid(), command.version(), node);
@@ -86,7 +92,7 @@ public final class ReplicaCommandHandler {
   /// Removes or evicts a replica.
   ///
   /// @throws ClusterException if the replica does not exist or is not
-  ///     [removable][#requireRemovable], or the extent has changed
+  ///   [removable][#requireRemovable], or the extent has changed
   public long drop(MetadataCommand.DropReplica command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = requireAssigned(command.pid(), command.version(), node);
@@ -102,12 +108,13 @@ public final class ReplicaCommandHandler {
   /// Checks that a replica can be removed safely.
   ///
   /// @throws ClusterException `REFUSED` if it is the only current replica and cannot be
-  ///     reconstructed, `BUSY` if it is current and the extent is active
+  ///   reconstructed, `BUSY` if it is current and the extent is active
   public void requireRemovable(ExtentRow extent, DatanodeRow node) throws ClusterException {
     if (!extent.isCurrentOn(node)) {
       return;
     }
-    if (extent.currentReplicas() == 1 && !new StripeCommandHandler(tables).isReconstructible(extent)) {
+    if (extent.currentReplicas() == 1
+        && !new StripeCommandHandler(tables).isReconstructible(extent)) {
       throw new ClusterException(
           Code.REFUSED,
           "%s holds the only current replica of extent %d; decommission it first, or delete the volume"
@@ -122,7 +129,8 @@ public final class ReplicaCommandHandler {
     tables.updateVersioned(extent, () -> extent.assignTo(others));
   }
 
-  private ExtentRow requireAssigned(long pid, long version, DatanodeRow node) throws ClusterException {
+  private ExtentRow requireAssigned(long pid, long version, DatanodeRow node)
+      throws ClusterException {
     var extent = tables.extent(pid, version);
     if (extent.replicaIndex(node) < 0) {
       throw new ClusterException(Code.STALE, "extent " + pid + " is not located on " + node.id());

@@ -3,11 +3,11 @@ package io.lumeo.cluster.metadata.placement;
 import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.metadata.space.DatanodeSpaceAccounting;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.util.ArrayList;
@@ -38,8 +38,9 @@ public final class ReplicaPlacementPolicy {
   /// them, and the scan adds the remaining replicas later.
   ///
   /// @throws ClusterException `REFUSED` if the cluster has too few datanodes, `BUSY` if none is in
-  ///     service, `NO_SPACE` if too few have free space
-  public List<DatanodeRow> forReservation(ClusterVolumeRow volume, ExtentRow extent) throws ClusterException {
+  ///   service, `NO_SPACE` if too few have free space
+  public List<DatanodeRow> forReservation(ClusterVolumeRow volume, ExtentRow extent)
+      throws ClusterException {
     int wanted = extent.lineage.replicas;
     if (tables.nodes.size() < wanted) {
       throw new ClusterException(
@@ -63,17 +64,22 @@ public final class ReplicaPlacementPolicy {
   ///
   /// @param child whether to place a child of the extent, which may use the reserve and incur debt
   /// @throws ClusterException `BUSY` if too few datanodes are in service, `NO_SPACE` if too few
-  ///     have free space
+  ///   have free space
   public List<DatanodeRow> forFirstWrite(
       ClusterVolumeRow volume, ExtentRow extent, ExtentProvisioning provisioning, boolean child)
       throws ClusterException {
     int minReplicas = volume.volume.options().minReplicas();
-    var nodes = fillPlacement(extent, requirement(provisioning, child), DatanodeRow::acceptsReplicas);
+    var nodes =
+        fillPlacement(extent, requirement(provisioning, child), DatanodeRow::acceptsReplicas);
     if (child && nodes.size() < extent.lineage.replicas) {
-      nodes = fillPlacement(extent, requirement(ExtentProvisioning.THIN, true), DatanodeRow::acceptsReplicas);
+      nodes =
+          fillPlacement(
+              extent, requirement(ExtentProvisioning.THIN, true), DatanodeRow::acceptsReplicas);
     }
     if (nodes.size() < minReplicas) {
-      throw inService() < minReplicas ? tooFewInService(volume, minReplicas) : noSpaceError(volume, provisioning);
+      throw inService() < minReplicas
+          ? tooFewInService(volume, minReplicas)
+          : noSpaceError(volume, provisioning);
     }
     return nodes;
   }
@@ -81,11 +87,12 @@ public final class ReplicaPlacementPolicy {
   /// Chooses better datanodes for the reservation of a never-opened extent, falling back to its
   /// current ones.
   public List<DatanodeRow> forRelocatedReservation(ExtentRow extent) {
-    return fillPlacement(extent, requirement(extent.admittedProvisioning(), false), DatanodeRow::keepsReplicas);
+    return fillPlacement(
+        extent, requirement(extent.admittedProvisioning(), false), DatanodeRow::keepsReplicas);
   }
 
-  /// Why [#forRelocatedReservation] leaves a reservation on `node`. Empty if it moves, or if the extent is not
-  /// a reservation.
+  /// Why [#forRelocatedReservation] leaves a reservation on `node`. Empty if it moves, or if the
+  /// extent is not a reservation.
   public Optional<String> reservationBlockReason(ExtentRow extent, DatanodeRow node) {
     if (extent.generation > 0
         || extent.requiredProvisioning() == ExtentProvisioning.THIN
@@ -94,20 +101,24 @@ public final class ReplicaPlacementPolicy {
     }
     // A copy may use a datanode's reserve, so it can have a target where a reservation has none.
     return Optional.of(
-        forAdditionalReplica(extent, Set.of()) instanceof PlacementResult.None(var reason) ? reason : NO_SPACE);
+        forAdditionalReplica(extent, Set.of()) instanceof PlacementResult.None(var reason)
+            ? reason
+            : NO_SPACE);
   }
 
-  /// Returns the datanode on which [#forRelocatedReservation] would place a reservation removed from `from`.
-  /// Null if there is none, or if `from` ranks higher and might be chosen again.
+  /// Returns the datanode on which [#forRelocatedReservation] would place a reservation removed
+  /// from `from`. Null if there is none, or if `from` ranks higher and might be chosen again.
   @Nullable DatanodeRow chooseReplacement(DatanodeRow from, ExtentRow extent) {
     var others = tables.located(extent);
     others.remove(from);
     var candidates = new ArrayList<>(tables.nodes.values());
     candidates.remove(from);
-    var to = chooseBest(candidates, extent, others, requirement(extent.admittedProvisioning(), false));
+    var to =
+        chooseBest(candidates, extent, others, requirement(extent.admittedProvisioning(), false));
     boolean needsLocalReplica = needsLocalReplica(extent, others);
     return to != null
-            && rank(to, extent, others, needsLocalReplica) <= rank(from, extent, others, needsLocalReplica)
+            && rank(to, extent, others, needsLocalReplica)
+                <= rank(from, extent, others, needsLocalReplica)
         ? to
         : null;
   }
@@ -145,7 +156,10 @@ public final class ReplicaPlacementPolicy {
 
   boolean hasCapacityForCopy(DatanodeRow node, ExtentRow extent) {
     long bytes = copyBytes(extent, holdsParent(node, extent));
-    return meets(node, new SpaceRequirement(bytes, extent.admittedProvisioning() == ExtentProvisioning.PINNED, true));
+    return meets(
+        node,
+        new SpaceRequirement(
+            bytes, extent.admittedProvisioning() == ExtentProvisioning.PINNED, true));
   }
 
   /// Returns the space that one more replica of the extent would use.
@@ -179,17 +193,18 @@ public final class ReplicaPlacementPolicy {
     return extent.parent != null && extent.parent.replicaIndex(node) >= 0;
   }
 
-  public static ClusterException noSpaceError(ClusterVolumeRow volume, ExtentProvisioning provisioning) {
+  public static ClusterException noSpaceError(
+      ClusterVolumeRow volume, ExtentProvisioning provisioning) {
     return new ClusterException(
         Code.NO_SPACE,
         switch (provisioning) {
           case THIN ->
               ("no space for a new extent of %s: too few datanodes have free space outside"
-                  + " the %d%% reserve; add a disk or a datanode, or delete volumes")
+                      + " the %d%% reserve; add a disk or a datanode, or delete volumes")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case THICK ->
               ("no space to reserve all of %s outside the %d%% reserve; make it thin, or"
-                  + " add a disk or a datanode")
+                      + " add a disk or a datanode")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case PINNED ->
               "no space to pin all of %s in the performance tier; make it thin, or add a fast disk"
@@ -199,7 +214,8 @@ public final class ReplicaPlacementPolicy {
 
   /// Keeps the assigned datanodes that match the predicate and adds the best others. If that is not
   /// enough, it falls back to the remaining assigned datanodes.
-  private List<DatanodeRow> fillPlacement(ExtentRow extent, SpaceRequirement requirement, Predicate<DatanodeRow> keep) {
+  private List<DatanodeRow> fillPlacement(
+      ExtentRow extent, SpaceRequirement requirement, Predicate<DatanodeRow> keep) {
     var located = tables.located(extent);
     var chosen = new ArrayList<>(located);
     chosen.removeIf(keep.negate());
@@ -220,7 +236,10 @@ public final class ReplicaPlacementPolicy {
   }
 
   private static @Nullable DatanodeRow chooseBest(
-      Collection<DatanodeRow> candidates, ExtentRow extent, List<DatanodeRow> others, SpaceRequirement requirement) {
+      Collection<DatanodeRow> candidates,
+      ExtentRow extent,
+      List<DatanodeRow> others,
+      SpaceRequirement requirement) {
     boolean needsLocalReplica = needsLocalReplica(extent, others);
     DatanodeRow best = null;
     long bestRank = 0;
@@ -248,7 +267,8 @@ public final class ReplicaPlacementPolicy {
   }
 
   /// Lower is better; each criterion outweighs all that follow it.
-  private static long rank(DatanodeRow node, ExtentRow extent, List<DatanodeRow> others, boolean local) {
+  private static long rank(
+      DatanodeRow node, ExtentRow extent, List<DatanodeRow> others, boolean local) {
     long rank = local && node.isLocalTo(extent.lineage) ? 0 : 1;
     rank = (rank << Integer.SIZE) + colocationScore(node, others);
     rank = rank * 2 + (holdsParent(node, extent) ? 0 : 1);

@@ -94,7 +94,8 @@ public final class BackupCommandHandler {
     var image = new ByteArrayOutputStream();
     parts.forEach(part -> image.writeBytes(Base64.getDecoder().decode(part)));
     try {
-      return MetadataSnapshotCodec.read(tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+      return MetadataSnapshotCodec.read(
+          tables.geometry, new ByteArrayInputStream(image.toByteArray()));
     } catch (IOException e) {
       throw ClusterException.of(e);
     }

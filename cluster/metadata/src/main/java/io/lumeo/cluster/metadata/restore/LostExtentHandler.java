@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.restore;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.rules.LeaseCommandHandler;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -25,7 +25,7 @@ public final class LostExtentHandler {
   /// Marks a recovering extent as lost.
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist, `STALE` if it has changed or is not
-  ///     recovering
+  ///   recovering
   public void markLost(MetadataCommand.MarkLost command) throws ClusterException {
     var extent = tables.extent(command.pid(), command.version());
     if (extent.phase != ExtentMetadata.Phase.RECOVERING) {
@@ -37,7 +37,7 @@ public final class LostExtentHandler {
   /// Marks or discards a volume's unreadable extents.
   ///
   /// @throws ClusterException `NOT_FOUND` if the volume does not exist, `INVALID` if it is a
-  ///     snapshot or segment, `BUSY` if it is leased
+  ///   snapshot or segment, `BUSY` if it is leased
   public void salvage(MetadataCommand.Salvage command) throws ClusterException {
     var row = tables.volume(command.volume());
     if (FileSegment.isHidden(row.uuid())) {

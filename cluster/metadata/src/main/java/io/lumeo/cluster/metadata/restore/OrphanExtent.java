@@ -14,7 +14,8 @@ public record OrphanExtent(
     long pid, long generation, ReplicaLabel label, int mappedBlocks, List<String> nodes) {
 
   /// Creates an orphan from replica reports. An unlabeled extent is treated as a volume of its own.
-  public static OrphanExtent of(long pid, ReplicaReportSet.LatestGeneration newest, ExtentGeometry geometry) {
+  public static OrphanExtent of(
+      long pid, ReplicaReportSet.LatestGeneration newest, ExtentGeometry geometry) {
     var label = newest.label();
     return new OrphanExtent(
         pid,

@@ -1,17 +1,17 @@
 package io.lumeo.cluster.metadata.restore;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
@@ -72,7 +72,8 @@ public final class OrphanExtentHandler {
           "%s contains only fragments of unknown files and cannot become a volume; discard it"
               .formatted(command.orphanId()));
     }
-    VolumeChangeHandler.commit(tables, creationChange(command, OrphanExtent.sizeBytes(group)), command.at());
+    VolumeChangeHandler.commit(
+        tables, creationChange(command, OrphanExtent.sizeBytes(group)), command.at());
     tables.volumeChangeCount++;
     var row = tables.volume(command.uuid());
     for (var orphan : OrphanExtent.latestPerSlot(group)) {
@@ -132,13 +133,14 @@ public final class OrphanExtentHandler {
         throw new ClusterException(
             Code.REFUSED,
             ("%s holds the only replica of an extent in orphan group %s; adopt or discard"
-                + " the group first")
+                    + " the group first")
                 .formatted(node.id(), orphan.group()));
       }
     }
   }
 
-  private ClusterVolumeChange creationChange(MetadataCommand.AdoptOrphans command, long sizeBytes) throws ClusterException {
+  private ClusterVolumeChange creationChange(MetadataCommand.AdoptOrphans command, long sizeBytes)
+      throws ClusterException {
     var baseSnapshot = command.baseSnapshot();
     if (baseSnapshot == null) {
       return new ClusterVolumeChange.Create(
@@ -147,11 +149,13 @@ public final class OrphanExtentHandler {
     long baseBytes = tables.volume(baseSnapshot).volume.sizeBytes();
     return new ClusterVolumeChange.Batch(
         List.of(
-            new ClusterVolumeChange.Clone(baseSnapshot, command.uuid(), command.name(), false, new TreeSet<>()),
+            new ClusterVolumeChange.Clone(
+                baseSnapshot, command.uuid(), command.name(), false, new TreeSet<>()),
             new ClusterVolumeChange.Grow(command.uuid(), Math.max(sizeBytes, baseBytes))));
   }
 
-  private static RestoreReport.OrphanCause kind(@Nullable ClusterVolumeRow row, ReplicaLabel label) {
+  private static RestoreReport.OrphanCause kind(
+      @Nullable ClusterVolumeRow row, ReplicaLabel label) {
     if (label.branch() == ReplicaLabel.FRAGMENT) {
       return RestoreReport.OrphanCause.FRAGMENTS;
     }

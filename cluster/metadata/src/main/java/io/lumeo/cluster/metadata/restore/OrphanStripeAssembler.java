@@ -6,11 +6,11 @@ import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.Arrays;
 import java.util.List;
 
@@ -39,7 +39,8 @@ public final class OrphanStripeAssembler {
     transaction.remove(original);
     var row =
         transaction.add(
-            new StripeCommandHandler(tables).stripeVolume(source, source.uuid(), source.name(), slots.length),
+            new StripeCommandHandler(tables)
+                .stripeVolume(source, source.uuid(), source.name(), slots.length),
             VolumeLineage.ofStripe(first, erasureCoding.data(), blocks));
     transaction.commit();
     Arrays.setAll(slots, number -> fragment(row, first + number));

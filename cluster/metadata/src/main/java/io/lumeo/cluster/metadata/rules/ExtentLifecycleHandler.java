@@ -1,14 +1,14 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.problem.RemedyAction;
@@ -43,7 +43,8 @@ final class ExtentLifecycleHandler {
     var nodes =
         inSlot.generation > 0
             ? tables.located(inSlot)
-            : new ReplicaPlacementPolicy(tables).forFirstWrite(row, inSlot, inSlot.admittedProvisioning(), false);
+            : new ReplicaPlacementPolicy(tables)
+                .forFirstWrite(row, inSlot, inSlot.admittedProvisioning(), false);
     reserveGeneration(row, inSlot, nodes);
     return inSlot.pid;
   }
@@ -68,7 +69,8 @@ final class ExtentLifecycleHandler {
           "%s cannot be the current replicas of extent %d; reopen the extent"
               .formatted(command.current(), extent.pid));
     }
-    tables.updateVersioned(extent, () -> commit(extent, command.current(), ExtentMetadata.Phase.OPEN));
+    tables.updateVersioned(
+        extent, () -> commit(extent, command.current(), ExtentMetadata.Phase.OPEN));
     if (extent != inSlot) {
       row.pendingChildren.remove(slot);
       row.slots[slot] = extent;
@@ -118,7 +120,8 @@ final class ExtentLifecycleHandler {
           && extent.phase.needsRecovery()
           && isPending(extent, command.generation())
           && mayBeCurrent(extent, recovered.current())) {
-        tables.updateVersioned(extent, () -> commit(extent, recovered.current(), ExtentMetadata.Phase.CLOSED));
+        tables.updateVersioned(
+            extent, () -> commit(extent, recovered.current(), ExtentMetadata.Phase.CLOSED));
         closed.add(extent.pid);
       }
     }
@@ -129,7 +132,8 @@ final class ExtentLifecycleHandler {
     var row = new LeaseCommandHandler(tables).requireLease(uuid, epoch);
     if (slot < 0 || slot >= row.slots.length) {
       throw new ClusterException(
-          Code.INVALID, "%s has no slot %d; it has %d slots".formatted(row, slot, row.slots.length));
+          Code.INVALID,
+          "%s has no slot %d; it has %d slots".formatted(row, slot, row.slots.length));
     }
     return row;
   }
@@ -137,7 +141,8 @@ final class ExtentLifecycleHandler {
   /// Places a child on its parent's datanodes. If space cannot be reserved, the child becomes thin
   /// and is recorded as debt instead of being rejected: the datanodes know best whether blocks are
   /// free.
-  private ExtentRow beginChild(ClusterVolumeRow row, int slot, ExtentRow parent) throws ClusterException {
+  private ExtentRow beginChild(ClusterVolumeRow row, int slot, ExtentRow parent)
+      throws ClusterException {
     var begun = row.pendingChildren.get(slot);
     var placement = new ReplicaPlacementPolicy(tables);
     var nodes =
@@ -150,7 +155,8 @@ final class ExtentLifecycleHandler {
       return begun;
     }
     var provisioning = row.volume.requiredProvisioning();
-    boolean debt = provisioning != ExtentProvisioning.THIN && !placement.canReserve(nodes, provisioning);
+    boolean debt =
+        provisioning != ExtentProvisioning.THIN && !placement.canReserve(nodes, provisioning);
     var child = tables.allocate(row.lineage, parent, debt ? ExtentProvisioning.THIN : provisioning);
     tables.update(
         child,
@@ -164,7 +170,8 @@ final class ExtentLifecycleHandler {
     return child;
   }
 
-  private void reserveGeneration(ClusterVolumeRow writer, ExtentRow extent, List<DatanodeRow> nodes) {
+  private void reserveGeneration(
+      ClusterVolumeRow writer, ExtentRow extent, List<DatanodeRow> nodes) {
     tables.updateVersioned(
         extent,
         () -> {

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -25,17 +25,18 @@ public final class LeaseCommandHandler {
       throw new ClusterException(Code.NOT_FOUND, row + " is in the trash; restore it to use it");
     }
     if (row.volume.snapshot()) {
-      throw new ClusterException(
-          Code.INVALID, row + " is read-only and needs no lease");
+      throw new ClusterException(Code.INVALID, row + " is read-only and needs no lease");
     }
     if (command.resumeEpoch() != 0 && command.resumeEpoch() != row.resumableEpoch) {
       throw new ClusterException(
           Code.LEASE_LOST, row + " has since been attached or rolled back; attach it again");
     }
     requireUnused(row);
-    if (tables.rows(row.active).stream().anyMatch(extent -> extent.phase != ExtentMetadata.Phase.LOST)) {
+    if (tables.rows(row.active).stream()
+        .anyMatch(extent -> extent.phase != ExtentMetadata.Phase.LOST)) {
       throw new ClusterException(
-          Code.BUSY, row + " is being recovered after its previous lease ended; try again in a moment");
+          Code.BUSY,
+          row + " is being recovered after its previous lease ended; try again in a moment");
     }
     var lease = new VolumeLease(row.uuid(), tables.nextCommandIndex());
     if (command.resumeEpoch() == 0) {

@@ -3,10 +3,10 @@ package io.lumeo.cluster.metadata.rules;
 import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaCommandHandler;
 import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -34,7 +34,9 @@ public final class MembershipCommandHandler {
     var node = known == null ? register(status) : known;
     for (var usage : command.replicas()) {
       var extent = tables.extents.get(usage.pid());
-      if (extent != null && extent.generation + extent.pendingGeneration > 0 && extent.replicaIndex(node) >= 0) {
+      if (extent != null
+          && extent.generation + extent.pendingGeneration > 0
+          && extent.replicaIndex(node) >= 0) {
         tables.update(extent, () -> applyUsage(usage, extent, extent.replicaIndex(node)));
       }
     }
@@ -74,7 +76,7 @@ public final class MembershipCommandHandler {
   /// Removes a datanode.
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist, `REFUSED` if it holds the only
-  ///     replica of an extent, `BUSY` if it holds a current replica of an active extent
+  ///   replica of an extent, `BUSY` if it holds a current replica of an active extent
   public void remove(MetadataCommand.RemoveNode command) throws ClusterException {
     var node = tables.node(command.node());
     var replicaHandler = new ReplicaCommandHandler(tables);
@@ -100,22 +102,25 @@ public final class MembershipCommandHandler {
   /// A retry does not reset a redeemed token.
   void addToken(MetadataCommand.AddToken command) {
     tables.tokens.putIfAbsent(
-        command.secretHash(), new MetadataTables.JoinTokenRow(command.role(), command.expires(), null));
+        command.secretHash(),
+        new MetadataTables.JoinTokenRow(command.role(), command.expires(), null));
   }
 
   void redeemToken(MetadataCommand.RedeemToken command) throws ClusterException {
     var token = validateToken(command);
     tables.tokens.values().removeIf(other -> !command.at().isBefore(other.expires()));
     tables.tokens.put(
-        command.secretHash(), new MetadataTables.JoinTokenRow(token.role(), token.expires(), redeemerId(command)));
+        command.secretHash(),
+        new MetadataTables.JoinTokenRow(token.role(), token.expires(), redeemerId(command)));
     tables.enrolled.putIfAbsent(command.node(), 0);
   }
 
   /// Returns the token if the command may redeem it.
   ///
   /// @throws ClusterException `DENIED` if it is unknown, expired, revoked, already used or for
-  ///     another role
-  public MetadataTables.JoinTokenRow validateToken(MetadataCommand.RedeemToken command) throws ClusterException {
+  ///   another role
+  public MetadataTables.JoinTokenRow validateToken(MetadataCommand.RedeemToken command)
+      throws ClusterException {
     var token = tables.tokens.get(command.secretHash());
     if (token == null || !command.at().isBefore(token.expires())) {
       throw denied("is unknown or has expired");
@@ -134,14 +139,17 @@ public final class MembershipCommandHandler {
 
   void revoke(MetadataCommand.RevokePeer command) {
     var peer = command.peer();
-    boolean canCreateTokens = peer.role() == PeerIdentity.Role.ADMIN || peer.role() == PeerIdentity.Role.MASTER;
+    boolean canCreateTokens =
+        peer.role() == PeerIdentity.Role.ADMIN || peer.role() == PeerIdentity.Role.MASTER;
     tables.enrolled.merge(peer, 1, Integer::sum);
     tables.tokens.replaceAll((_, token) -> {
       boolean mayHoldIt =
           token.redeemedBy() == null
               ? canCreateTokens
               : token.role() == peer.role() && token.redeemedBy().startsWith(peer.id() + "/");
-      return mayHoldIt ? new MetadataTables.JoinTokenRow(token.role(), token.expires(), REVOKED) : token;
+      return mayHoldIt
+          ? new MetadataTables.JoinTokenRow(token.role(), token.expires(), REVOKED)
+          : token;
     });
   }
 
@@ -186,15 +194,20 @@ public final class MembershipCommandHandler {
     int held = Math.clamp(usage.heldBlocks(), 0, tables.geometry.extentBlocks());
     int mapped = Math.clamp(usage.mappedBlocks(), held, tables.geometry.extentBlocks());
     long replica =
-        PackedReplica.withBlockCounts(extent.replicas[at], held, Math.clamp(usage.sharedBlocks(), 0, held), mapped);
+        PackedReplica.withBlockCounts(
+            extent.replicas[at], held, Math.clamp(usage.sharedBlocks(), 0, held), mapped);
     replica = PackedReplica.withFlags(replica, PackedReplica.REPORTED_THIN, usage.thin());
     boolean confirmed =
         extent.provisionIndex == 0
             || (usage.provisionIndex() >= extent.provisionIndex && usage.thin() == extent.isThin());
     if (confirmed) {
-      replica = PackedReplica.withFlags(replica, PackedReplica.PROVISION_PENDING | PackedReplica.RELEASING, false);
+      replica =
+          PackedReplica.withFlags(
+              replica, PackedReplica.PROVISION_PENDING | PackedReplica.RELEASING, false);
     } else {
-      replica |= PackedReplica.PROVISION_PENDING | (extent.isThin() && !usage.thin() ? PackedReplica.RELEASING : 0);
+      replica |=
+          PackedReplica.PROVISION_PENDING
+              | (extent.isThin() && !usage.thin() ? PackedReplica.RELEASING : 0);
     }
     extent.replicas[at] = replica;
   }

@@ -27,7 +27,8 @@ public final class MetadataCommandDispatcher {
     try {
       return dispatch(command);
     } catch (ClusterException refusal) {
-      return new MetadataCommandResult.Rejected(refusal.code(), String.valueOf(refusal.getMessage()));
+      return new MetadataCommandResult.Rejected(
+          refusal.code(), String.valueOf(refusal.getMessage()));
     } finally {
       tables.accounting.stripes.refresh();
     }
@@ -35,40 +36,62 @@ public final class MetadataCommandDispatcher {
 
   private MetadataCommandResult dispatch(MetadataCommand command) throws ClusterException {
     return switch (command) {
-      case MetadataCommand.Batch c -> new MetadataCommandResult.Batch(c.commands().stream().map(this::apply).toList());
+      case MetadataCommand.Batch c ->
+          new MetadataCommandResult.Batch(c.commands().stream().map(this::apply).toList());
       case MetadataCommand.ChangeVolumes c -> changeVolumes(c);
       case MetadataCommand.ChangeFiles c -> applied(List.of(FileChangeHandler.commit(tables, c)));
-      case MetadataCommand.BackupCommand c -> execute(() -> new BackupCommandHandler(tables).apply(c));
+      case MetadataCommand.BackupCommand c ->
+          execute(() -> new BackupCommandHandler(tables).apply(c));
       case MetadataCommand.ScanSpace _ -> execute(() -> new SpaceScanner(tables).run());
       case MetadataCommand.SetProfile c -> execute(() -> tables.profile = c.profile());
-      case MetadataCommand.ReportDatanode c -> execute(() -> new MembershipCommandHandler(tables).report(c));
-      case MetadataCommand.SetLiveness c -> execute(() -> new MembershipCommandHandler(tables).setLiveness(c));
-      case MetadataCommand.SetMode c -> execute(() -> new MembershipCommandHandler(tables).setMode(c));
-      case MetadataCommand.RemoveNode c -> execute(() -> new MembershipCommandHandler(tables).remove(c));
-      case MetadataCommand.AddToken c -> execute(() -> new MembershipCommandHandler(tables).addToken(c));
-      case MetadataCommand.RedeemToken c -> execute(() -> new MembershipCommandHandler(tables).redeemToken(c));
-      case MetadataCommand.RevokePeer c -> execute(() -> new MembershipCommandHandler(tables).revoke(c));
-      case MetadataCommand.SetRepair c -> execute(() -> new ReplicaCommandHandler(tables).configure(c));
+      case MetadataCommand.ReportDatanode c ->
+          execute(() -> new MembershipCommandHandler(tables).report(c));
+      case MetadataCommand.SetLiveness c ->
+          execute(() -> new MembershipCommandHandler(tables).setLiveness(c));
+      case MetadataCommand.SetMode c ->
+          execute(() -> new MembershipCommandHandler(tables).setMode(c));
+      case MetadataCommand.RemoveNode c ->
+          execute(() -> new MembershipCommandHandler(tables).remove(c));
+      case MetadataCommand.AddToken c ->
+          execute(() -> new MembershipCommandHandler(tables).addToken(c));
+      case MetadataCommand.RedeemToken c ->
+          execute(() -> new MembershipCommandHandler(tables).redeemToken(c));
+      case MetadataCommand.RevokePeer c ->
+          execute(() -> new MembershipCommandHandler(tables).revoke(c));
+      case MetadataCommand.SetRepair c ->
+          execute(() -> new ReplicaCommandHandler(tables).configure(c));
       case MetadataCommand.GrantLease c -> execute(() -> new LeaseCommandHandler(tables).grant(c));
       case MetadataCommand.EndLease c -> execute(() -> new LeaseCommandHandler(tables).end(c));
-      case MetadataCommand.AbortOpen c -> applied(List.of(new LeaseCommandHandler(tables).abortOpen(c)));
-      case MetadataCommand.BeginOpen c -> applied(List.of(new ExtentLifecycleHandler(tables).beginOpen(c)));
-      case MetadataCommand.CommitOpen c -> applied(List.of(new ExtentLifecycleHandler(tables).commitOpen(c)));
+      case MetadataCommand.AbortOpen c ->
+          applied(List.of(new LeaseCommandHandler(tables).abortOpen(c)));
+      case MetadataCommand.BeginOpen c ->
+          applied(List.of(new ExtentLifecycleHandler(tables).beginOpen(c)));
+      case MetadataCommand.CommitOpen c ->
+          applied(List.of(new ExtentLifecycleHandler(tables).commitOpen(c)));
       case MetadataCommand.CloseExtents c -> applied(new ExtentLifecycleHandler(tables).close(c));
-      case MetadataCommand.BeginRecovery c -> applied(new ExtentLifecycleHandler(tables).beginRecovery(c));
-      case MetadataCommand.CommitRecovery c -> applied(new ExtentLifecycleHandler(tables).commitRecovery(c));
-      case MetadataCommand.BeginErasureCoding c -> execute(() -> new StripeCommandHandler(tables).begin(c));
-      case MetadataCommand.FinishErasureCoding c -> execute(() -> new StripeCommandHandler(tables).finish(c));
-      case MetadataCommand.AbortErasureCoding c -> execute(() -> new StripeCommandHandler(tables).abort(c));
+      case MetadataCommand.BeginRecovery c ->
+          applied(new ExtentLifecycleHandler(tables).beginRecovery(c));
+      case MetadataCommand.CommitRecovery c ->
+          applied(new ExtentLifecycleHandler(tables).commitRecovery(c));
+      case MetadataCommand.BeginErasureCoding c ->
+          execute(() -> new StripeCommandHandler(tables).begin(c));
+      case MetadataCommand.FinishErasureCoding c ->
+          execute(() -> new StripeCommandHandler(tables).finish(c));
+      case MetadataCommand.AbortErasureCoding c ->
+          execute(() -> new StripeCommandHandler(tables).abort(c));
       case MetadataCommand.MarkLost c -> execute(() -> new LostExtentHandler(tables).markLost(c));
       case MetadataCommand.Salvage c -> execute(() -> new LostExtentHandler(tables).salvage(c));
-      case MetadataCommand.AddReplica c -> applied(List.of(new ReplicaCommandHandler(tables).add(c)));
-      case MetadataCommand.MarkReplicaCurrent c -> applied(List.of(new ReplicaCommandHandler(tables).markCurrent(c)));
-      case MetadataCommand.DropReplica c -> applied(List.of(new ReplicaCommandHandler(tables).drop(c)));
+      case MetadataCommand.AddReplica c ->
+          applied(List.of(new ReplicaCommandHandler(tables).add(c)));
+      case MetadataCommand.MarkReplicaCurrent c ->
+          applied(List.of(new ReplicaCommandHandler(tables).markCurrent(c)));
+      case MetadataCommand.DropReplica c ->
+          applied(List.of(new ReplicaCommandHandler(tables).drop(c)));
     };
   }
 
-  private MetadataCommandResult changeVolumes(MetadataCommand.ChangeVolumes command) throws ClusterException {
+  private MetadataCommandResult changeVolumes(MetadataCommand.ChangeVolumes command)
+      throws ClusterException {
     var earlier = tables.recentChanges.get(command.id());
     if (earlier != null) {
       return new MetadataCommandResult.Applied(earlier, List.of());

@@ -4,9 +4,9 @@ import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -42,7 +42,11 @@ public final class VolumeChangeHandler {
   private final Instant at;
   private final ValidationMode validationMode;
 
-  public VolumeChangeHandler(MetadataTables tables, VolumeTransaction transaction, Instant at, ValidationMode validationMode) {
+  public VolumeChangeHandler(
+      MetadataTables tables,
+      VolumeTransaction transaction,
+      Instant at,
+      ValidationMode validationMode) {
     this.tables = tables;
     this.transaction = transaction;
     this.at = at;
@@ -79,7 +83,8 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Grow c -> Stream.of(c.volume());
       case ClusterVolumeChange.Clone c -> Stream.of(c.source(), c.uuid(), c.name());
       case ClusterVolumeChange.Rollback c -> Stream.of(c.volume(), c.snapshot());
-      case ClusterVolumeChange.Update c -> Stream.of(c.volume(), Objects.requireNonNullElse(c.name(), ""));
+      case ClusterVolumeChange.Update c ->
+          Stream.of(c.volume(), Objects.requireNonNullElse(c.name(), ""));
       case ClusterVolumeChange.RequireTags c -> Stream.of(c.volume());
       case ClusterVolumeChange.Delete c -> Stream.of(c.volume());
       case ClusterVolumeChange.Snapshot c ->
@@ -92,9 +97,11 @@ public final class VolumeChangeHandler {
   public static SortedSet<String> sources(MetadataTables tables, ClusterVolumeChange change) {
     var found = new TreeSet<String>();
     switch (change) {
-      case ClusterVolumeChange.Snapshot c -> c.snapshots().forEach(each -> found.add(each.volume()));
+      case ClusterVolumeChange.Snapshot c ->
+          c.snapshots().forEach(each -> found.add(each.volume()));
       case ClusterVolumeChange.Clone c -> found.add(c.source());
-      case ClusterVolumeChange.Batch c -> c.changes().forEach(each -> found.addAll(sources(tables, each)));
+      case ClusterVolumeChange.Batch c ->
+          c.changes().forEach(each -> found.addAll(sources(tables, each)));
       case ClusterVolumeChange.Create _,
           ClusterVolumeChange.Grow _,
           ClusterVolumeChange.RequireTags _,
@@ -120,12 +127,13 @@ public final class VolumeChangeHandler {
     requireWithinLimit(tables.limits.slots(), slots, tables.accounting.references);
   }
 
-  private static void requireWithinLimit(long limit, long before, long after) throws ClusterException {
+  private static void requireWithinLimit(long limit, long before, long after)
+      throws ClusterException {
     if (after > before && after > limit) {
       throw new ClusterException(
           Code.REFUSED,
           ("volumes and snapshots would have %d extents, but the masters support at most"
-              + " %d; use a smaller size or delete some")
+                  + " %d; use a smaller size or delete some")
               .formatted(after, limit));
     }
   }
@@ -138,7 +146,8 @@ public final class VolumeChangeHandler {
       case ClusterVolumeChange.Rollback c -> rollBack(c);
       case ClusterVolumeChange.Update c -> update(c);
       case ClusterVolumeChange.RequireTags c -> requireTags(c);
-      case ClusterVolumeChange.Delete c -> transaction.remove(requireUnused(tables.volume(c.volume())));
+      case ClusterVolumeChange.Delete c ->
+          transaction.remove(requireUnused(tables.volume(c.volume())));
       case ClusterVolumeChange.Snapshot c -> {
         for (var each : c.snapshots()) {
           snapshot(each);
@@ -159,7 +168,7 @@ public final class VolumeChangeHandler {
         || options.minReplicas() > options.replicas()) {
       throw invalid(
           ("volume %s cannot have %d replicas with a minimum of %d; use 1 to %d replicas"
-              + " and a minimum between 1 and the replica count")
+                  + " and a minimum between 1 and the replica count")
               .formatted(change.name(), options.replicas(), options.minReplicas(), MAX_REPLICAS));
     }
     long sizeBytes = validateSize(change.name(), change.sizeBytes());
@@ -175,7 +184,9 @@ public final class VolumeChangeHandler {
             at,
             copy(change.tags()));
     var row =
-        add(volume, new VolumeLineage(tables.lastPid + 1, options.replicas(), options.preferLocal()));
+        add(
+            volume,
+            new VolumeLineage(tables.lastPid + 1, options.replicas(), options.preferLocal()));
     runAndReserve(row, () -> transaction.extend(row));
   }
 
@@ -244,10 +255,11 @@ public final class VolumeChangeHandler {
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
           ("cannot roll back %s to %s: not a snapshot of this volume or a related one;"
-              + " clone it instead")
+                  + " clone it instead")
               .formatted(row, source));
     }
-    transaction.updateMetadata(row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
+    transaction.updateMetadata(
+        row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
     transaction.invalidateLease(row);
     transaction.startBranch(row);
     runAndReserve(row, () -> transaction.copyTable(source, row));
@@ -296,7 +308,8 @@ public final class VolumeChangeHandler {
     var row = tables.volume(change.volume());
     if (!row.volume.tags().equals(change.tags())) {
       throw new ClusterException(
-          Code.STALE, "the tags of " + row + " were modified concurrently; check them and try again");
+          Code.STALE,
+          "the tags of " + row + " were modified concurrently; check them and try again");
     }
   }
 
@@ -316,7 +329,8 @@ public final class VolumeChangeHandler {
         transaction.place(extent, placement.forReservation(row, extent));
       }
     }
-    if (validationMode == ValidationMode.FORCED || tables.profile == SpaceAccountingProfile.REPLAY) {
+    if (validationMode == ValidationMode.FORCED
+        || tables.profile == SpaceAccountingProfile.REPLAY) {
       return;
     }
     for (int index = 0; index < nodes.size(); index++) {
@@ -330,7 +344,8 @@ public final class VolumeChangeHandler {
     }
   }
 
-  private ClusterVolumeRow add(VolumeMetadata volume, VolumeLineage lineage) throws ClusterException {
+  private ClusterVolumeRow add(VolumeMetadata volume, VolumeLineage lineage)
+      throws ClusterException {
     requireAvailableName(volume.uuid());
     requireAvailableName(volume.name());
     return transaction.add(volume, lineage);
@@ -354,7 +369,8 @@ public final class VolumeChangeHandler {
     long maxBytes = MAX_SLOTS * tables.geometry.extentBytes();
     if (sizeBytes < 1 || sizeBytes > maxBytes) {
       throw invalid(
-          "invalid size for volume %s: %d bytes; expected 1 to %d".formatted(name, sizeBytes, maxBytes));
+          "invalid size for volume %s: %d bytes; expected 1 to %d"
+              .formatted(name, sizeBytes, maxBytes));
     }
     return sizeBytes;
   }

@@ -2,11 +2,11 @@ package io.lumeo.cluster.metadata.rules;
 
 import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.VolumeMetadata;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

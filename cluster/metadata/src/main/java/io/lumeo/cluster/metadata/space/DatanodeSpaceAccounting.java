@@ -79,15 +79,18 @@ public final class DatanodeSpaceAccounting {
     } else if (PackedReplica.hasFlag(replica, PackedReplica.UNREPORTED)
         || (extent.generation == 0 && extent.pendingGeneration > 0)) {
       unreported += sign;
-      estimatedBlocks += admitted == ExtentProvisioning.THIN ? sign * (geometry.extentBlocks() - held) : 0;
+      estimatedBlocks +=
+          admitted == ExtentProvisioning.THIN ? sign * (geometry.extentBlocks() - held) : 0;
     } else if (PackedReplica.hasFlag(replica, PackedReplica.RELEASING)) {
       releasing += sign;
     } else {
       inFull = false;
       thinBlocks += sign * held;
-      promisedBlocks += admitted == ExtentProvisioning.THIN ? 0 : sign * (geometry.extentBlocks() - held);
+      promisedBlocks +=
+          admitted == ExtentProvisioning.THIN ? 0 : sign * (geometry.extentBlocks() - held);
     }
-    doubleCountedBlocks += inFull && PackedReplica.hasFlag(replica, PackedReplica.REPORTED_THIN) ? sign * held : 0;
+    doubleCountedBlocks +=
+        inFull && PackedReplica.hasFlag(replica, PackedReplica.REPORTED_THIN) ? sign * held : 0;
     if (!extent.isThin() || PackedReplica.hasFlag(replica, PackedReplica.RELEASING)) {
       reservedBlocks += (long) sign * geometry.extentBlocks();
     } else if (admitted != ExtentProvisioning.THIN) {

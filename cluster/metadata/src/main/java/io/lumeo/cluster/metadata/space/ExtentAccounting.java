@@ -2,9 +2,9 @@ package io.lumeo.cluster.metadata.space;
 
 import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.stripes.StripeHealthIndex;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentIdSet;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
@@ -61,7 +61,8 @@ public final class ExtentAccounting {
   }
 
   public DatanodeRow nodeOf(long replica) {
-    return Objects.requireNonNull(nodes.get(PackedReplica.nodeIndex(replica)), "replica refers to an unknown datanode");
+    return Objects.requireNonNull(
+        nodes.get(PackedReplica.nodeIndex(replica)), "replica refers to an unknown datanode");
   }
 
   /// Counts the current replicas whose datanodes are up.
@@ -78,7 +79,8 @@ public final class ExtentAccounting {
   public int healthyReplicas(ExtentRow extent) {
     int count = 0;
     for (long replica : extent.replicas) {
-      boolean complete = extent.generation == 0 || PackedReplica.hasFlag(replica, PackedReplica.CURRENT);
+      boolean complete =
+          extent.generation == 0 || PackedReplica.hasFlag(replica, PackedReplica.CURRENT);
       count += complete && nodeOf(replica).keepsReplicas() ? 1 : 0;
     }
     return count;
@@ -123,7 +125,8 @@ public final class ExtentAccounting {
     if (extent.refCount == 0) {
       return;
     }
-    if ((extent.debt && extent.requiredProvisioning() != ExtentProvisioning.THIN) || needsPlacement(extent)) {
+    if ((extent.debt && extent.requiredProvisioning() != ExtentProvisioning.THIN)
+        || needsPlacement(extent)) {
       waitingForSpace.update(extent.pid, sign);
     }
     if (extent.generation == 0) {
@@ -138,7 +141,10 @@ public final class ExtentAccounting {
     }
     for (long replica : extent.replicas) {
       var node = nodeOf(replica);
-      node.soleReplicas += PackedReplica.hasFlag(replica, PackedReplica.CURRENT) && up == (node.up ? 1 : 0) ? sign : 0;
+      node.soleReplicas +=
+          PackedReplica.hasFlag(replica, PackedReplica.CURRENT) && up == (node.up ? 1 : 0)
+              ? sign
+              : 0;
     }
   }
 

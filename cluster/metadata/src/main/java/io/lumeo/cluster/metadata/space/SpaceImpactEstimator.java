@@ -1,14 +1,14 @@
 package io.lumeo.cluster.metadata.space;
 
 import io.lumeo.cluster.metadata.ExtentProvisioning;
-import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -34,7 +34,8 @@ public final class SpaceImpactEstimator {
   /// Estimates the effect of a change, assuming that its volumes are drained.
   ///
   /// @throws ClusterException if the change would be rejected
-  public VolumeSpaceBreakdown.SpaceEffect preview(ClusterVolumeChange change) throws ClusterException {
+  public VolumeSpaceBreakdown.SpaceEffect preview(ClusterVolumeChange change)
+      throws ClusterException {
     return simulate(change, VolumeChangeHandler.ValidationMode.ASSUME_DRAINED, null);
   }
 
@@ -76,7 +77,9 @@ public final class SpaceImpactEstimator {
   }
 
   private VolumeSpaceBreakdown.SpaceEffect simulate(
-      ClusterVolumeChange change, VolumeChangeHandler.ValidationMode validationMode, @Nullable String refusal)
+      ClusterVolumeChange change,
+      VolumeChangeHandler.ValidationMode validationMode,
+      @Nullable String refusal)
       throws ClusterException {
     long allocatedBytes = allocatedBytes();
     long settledBytes = tables.accounting.projectedBytes;
@@ -106,7 +109,8 @@ public final class SpaceImpactEstimator {
       if (extent.refCount == 0) {
         for (long replica : extent.replicas) {
           int shared = PackedReplica.sharedBlocks(replica);
-          if (shared > 0 && hasThinSuccessor(extent, entry.getValue(), tables.accounting.nodeOf(replica))) {
+          if (shared > 0
+              && hasThinSuccessor(extent, entry.getValue(), tables.accounting.nodeOf(replica))) {
             blocks += shared;
           }
         }

@@ -2,11 +2,11 @@ package io.lumeo.cluster.metadata.space;
 
 import io.lumeo.cluster.metadata.ExtentProvisioning;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.List;
 import java.util.Set;
 
@@ -98,7 +98,8 @@ public final class SpaceScanner {
       var space = accounting.nodeOf(replica).space;
       long heldBytes = (long) PackedReplica.heldBlocks(replica) * geometry.blockBytes();
       if (!space.hasCapacity(geometry.extentBytes() - heldBytes, false)
-          || (extent.requiredProvisioning() == ExtentProvisioning.PINNED && !space.hasPinCapacity(1))) {
+          || (extent.requiredProvisioning() == ExtentProvisioning.PINNED
+              && !space.hasPinCapacity(1))) {
         return false;
       }
     }

@@ -4,14 +4,14 @@ import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
-import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.Stripe;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,13 +31,13 @@ public final class StripeCommandHandler {
   /// Validates an erasure coding scheme.
   ///
   /// @throws ClusterException `INVALID` if it is below 2+1 or has more than [Stripe#MAX_FRAGMENTS]
-  ///     fragments
+  ///   fragments
   public static void validateScheme(int data, int parity) throws ClusterException {
     if (data < 2 || parity < 1 || data > Stripe.MAX_FRAGMENTS - parity) {
       throw new ClusterException(
           Code.INVALID,
           ("invalid erasure coding scheme %d+%d: expected at least 2+1 and at most %d"
-              + " fragments in total, such as 6+3")
+                  + " fragments in total, such as 6+3")
               .formatted(data, parity, Stripe.MAX_FRAGMENTS));
     }
   }
@@ -72,8 +72,9 @@ public final class StripeCommandHandler {
   /// Chooses datanodes for the fragments without modifying the state.
   ///
   /// @throws ClusterException if the scheme or volume is invalid, no replica is up, the extent
-  ///     limit is reached, or too few machines have free space
-  public List<DatanodeRow> plan(MetadataCommand.BeginErasureCoding command) throws ClusterException {
+  ///   limit is reached, or too few machines have free space
+  public List<DatanodeRow> plan(MetadataCommand.BeginErasureCoding command)
+      throws ClusterException {
     validateScheme(command.data(), command.parity());
     var row = tables.volume(command.volume());
     if (!row.volume.snapshot()
@@ -99,7 +100,7 @@ public final class StripeCommandHandler {
   /// Atomically replaces the replicas with the fragments.
   ///
   /// @throws ClusterException `NOT_FOUND` if the volume or stripe does not exist, `STALE` if a
-  ///     fragment has changed or is down
+  ///   fragment has changed or is down
   public void finish(MetadataCommand.FinishErasureCoding command) throws ClusterException {
     var original = tables.volume(command.volume());
     var row = tables.volume(StripeRow.UNFINISHED_PREFIX + command.volume());
@@ -112,7 +113,8 @@ public final class StripeCommandHandler {
     var source = original.volume;
     var transaction = new VolumeTransaction(tables);
     transaction.remove(original);
-    transaction.updateMetadata(row, stripeVolume(source, source.uuid(), source.name(), row.slots.length));
+    transaction.updateMetadata(
+        row, stripeVolume(source, source.uuid(), source.name(), row.slots.length));
     transaction.commit();
     tables.accounting.stripes.markDirty(stripe);
   }
@@ -150,14 +152,15 @@ public final class StripeCommandHandler {
 
   /// Places each fragment on a different machine, preferring the zone with the fewest fragments and
   /// then the least utilized datanode.
-  private List<DatanodeRow> place(MetadataCommand.BeginErasureCoding command) throws ClusterException {
+  private List<DatanodeRow> place(MetadataCommand.BeginErasureCoding command)
+      throws ClusterException {
     int count = command.data() + command.parity();
     var candidates = inService();
     if (machineCount(candidates) < count) {
       throw new ClusterException(
           Code.REFUSED,
           ("%d+%d needs %d machines with a datanode in service, but the cluster has %d; add"
-              + " machines, or choose a rule with fewer fragments")
+                  + " machines, or choose a rule with fewer fragments")
               .formatted(command.data(), command.parity(), count, machineCount(candidates)));
     }
     long bytes =
@@ -167,7 +170,7 @@ public final class StripeCommandHandler {
       throw new ClusterException(
           Code.NO_SPACE,
           ("%d+%d needs %d machines with free space outside the reserve, but the cluster"
-              + " has %d; rebalance, or add disks")
+                  + " has %d; rebalance, or add disks")
               .formatted(command.data(), command.parity(), count, machineCount(candidates)));
     }
     var chosen = new ArrayList<DatanodeRow>();
@@ -175,7 +178,8 @@ public final class StripeCommandHandler {
       var best =
           candidates.stream()
               .min(
-                  Comparator.<DatanodeRow>comparingInt(node -> ReplicaPlacementPolicy.colocationScore(node, chosen))
+                  Comparator.<DatanodeRow>comparingInt(
+                          node -> ReplicaPlacementPolicy.colocationScore(node, chosen))
                       .thenComparingDouble(node -> node.space.load()))
               .orElseThrow();
       chosen.add(best);
@@ -194,9 +198,18 @@ public final class StripeCommandHandler {
     return (int) nodes.stream().map(node -> node.status().host()).distinct().count();
   }
 
-  public VolumeMetadata stripeVolume(VolumeMetadata source, String uuid, String name, int fragments) {
+  public VolumeMetadata stripeVolume(
+      VolumeMetadata source, String uuid, String name, int fragments) {
     long sizeBytes = fragments * tables.geometry.extentBytes();
     return new VolumeMetadata(
-        uuid, name, true, false, sizeBytes, FRAGMENT_OPTIONS, null, source.createdAt(), source.tags());
+        uuid,
+        name,
+        true,
+        false,
+        sizeBytes,
+        FRAGMENT_OPTIONS,
+        null,
+        source.createdAt(),
+        source.tags());
   }
 }

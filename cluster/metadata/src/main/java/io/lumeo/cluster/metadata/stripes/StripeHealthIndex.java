@@ -12,15 +12,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// The part of [ExtentAccounting] that tracks the health of fragments. The impact of losing a fragment
-/// depends on the rest of its stripe, so entire stripes are reassessed at the end of each command.
+/// The part of [ExtentAccounting] that tracks the health of fragments. The impact of losing a
+/// fragment depends on the rest of its stripe, so entire stripes are reassessed at the end of each
+/// command.
 public final class StripeHealthIndex {
   /// A stripe's contribution to the totals.
   ///
   /// @param queue the index in [ExtentAccounting#toRepair]
   /// @param criticalNodes the datanodes without which the stripe would be unreadable
   private record StripeHealth(
-      int missing, boolean readable, int queue, List<Long> toRepair, List<DatanodeRow> criticalNodes) {}
+      int missing,
+      boolean readable,
+      int queue,
+      List<Long> toRepair,
+      List<DatanodeRow> criticalNodes) {}
 
   private final ExtentAccounting accounting;
   private final Set<StripeRow> dirty = new LinkedHashSet<>();
@@ -109,7 +114,8 @@ public final class StripeHealthIndex {
       int up = accounting.upReplicas(fragment);
       for (long replica : fragment.replicas) {
         var node = accounting.nodeOf(replica);
-        if (PackedReplica.hasFlag(replica, PackedReplica.CURRENT) && (node.up ? up == 1 : includeDown && up == 0)) {
+        if (PackedReplica.hasFlag(replica, PackedReplica.CURRENT)
+            && (node.up ? up == 1 : includeDown && up == 0)) {
           nodes.add(node);
         }
       }

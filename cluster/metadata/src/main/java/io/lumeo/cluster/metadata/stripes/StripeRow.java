@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.stripes;
 
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata.stripes;
 
-import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.MetadataTables;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -21,7 +21,8 @@ public final class StripeUsageCalculator {
 
   public static List<ErasureCodingStatus.SchemeUsage> calculate(MetadataTables tables) {
     var totalsByScheme =
-        new TreeMap<SchemeKey, SchemeTotals>(Comparator.comparingInt(SchemeKey::data).thenComparingInt(SchemeKey::parity));
+        new TreeMap<SchemeKey, SchemeTotals>(
+            Comparator.comparingInt(SchemeKey::data).thenComparingInt(SchemeKey::parity));
     for (var rule : tables.files.rules.values()) {
       var encoding = rule.redundancy().erasureCoding();
       if (encoding != null) {
@@ -38,10 +39,13 @@ public final class StripeUsageCalculator {
         totals.storedBytes += fragments.stream().mapToLong(tables.accounting::costBytes).sum();
       }
     }
-    return totalsByScheme.entrySet().stream().map(it -> toUsage(tables, it.getKey(), it.getValue())).toList();
+    return totalsByScheme.entrySet().stream()
+        .map(it -> toUsage(tables, it.getKey(), it.getValue()))
+        .toList();
   }
 
-  private static ErasureCodingStatus.SchemeUsage toUsage(MetadataTables tables, SchemeKey key, SchemeTotals totals) {
+  private static ErasureCodingStatus.SchemeUsage toUsage(
+      MetadataTables tables, SchemeKey key, SchemeTotals totals) {
     var space = new MetadataRowMapper(tables).space(tables.nodes.values());
     int fragments = key.data() + key.parity();
     long usableBytes =
@@ -49,6 +53,11 @@ public final class StripeUsageCalculator {
             ? 0
             : (space.validBytes() - space.reserveBytes()) * key.data() / fragments;
     return new ErasureCodingStatus.SchemeUsage(
-        key.data(), key.parity(), totals.segments, totals.dataBytes, totals.storedBytes, usableBytes);
+        key.data(),
+        key.parity(),
+        totals.segments,
+        totals.dataBytes,
+        totals.storedBytes,
+        usableBytes);
   }
 }

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The mutable state of an [ExtentMetadata]. Once added to [MetadataTables], it may be modified only through
-/// [MetadataTables#update].
+/// The mutable state of an [ExtentMetadata]. Once added to [MetadataTables], it may be modified
+/// only through [MetadataTables#update].
 public final class ExtentRow {
   public static final ExtentRow[] NONE = {};
   public static final long[] NO_REPLICAS = {};
@@ -139,13 +139,16 @@ public final class ExtentRow {
   /// Accounts a replica that is being copied at its expected size until it is reported.
   public void expectCopy(DatanodeRow node, boolean colocatedWithParent) {
     int index = replicaIndex(node);
-    replicas[index] = PackedReplica.withBlockCounts(replicas[index], copyBlocks(colocatedWithParent), 0, mappedBlocks());
+    replicas[index] =
+        PackedReplica.withBlockCounts(
+            replicas[index], copyBlocks(colocatedWithParent), 0, mappedBlocks());
   }
 
   /// Initializes a new child, which maps its parent's blocks and holds none of its own.
   public void inheritMappings(ExtentRow ancestor) {
     for (int index = 0; index < replicas.length; index++) {
-      replicas[index] = PackedReplica.withBlockCounts(replicas[index], 0, 0, ancestor.mappedBlocks());
+      replicas[index] =
+          PackedReplica.withBlockCounts(replicas[index], 0, 0, ancestor.mappedBlocks());
     }
   }
 
@@ -156,7 +159,10 @@ public final class ExtentRow {
       var node = nodes.get(index);
       int old = replicaIndex(node);
       next[index] =
-          old >= 0 ? replicas[old] : PackedReplica.withFlags(PackedReplica.of(node), PackedReplica.PROVISION_PENDING, provisionIndex > 0);
+          old >= 0
+              ? replicas[old]
+              : PackedReplica.withFlags(
+                  PackedReplica.of(node), PackedReplica.PROVISION_PENDING, provisionIndex > 0);
     }
     replicas = next;
   }

@@ -30,7 +30,8 @@ public final class ExtentTable {
   public ExtentRow require(long pid) {
     var row = get(pid);
     if (row == null) {
-      throw new AssertionError("extent " + pid + " is referenced but missing from the extent table");
+      throw new AssertionError(
+          "extent " + pid + " is referenced but missing from the extent table");
     }
     return row;
   }
@@ -40,7 +41,8 @@ public final class ExtentTable {
     if (end == pids.length) {
       resize(end + end / 4);
     }
-    int index = end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
+    int index =
+        end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
     if (index < 0 || index == end) {
       index = index < 0 ? -index - 1 : index;
       System.arraycopy(pids, index, pids, index + 1, end - index);
@@ -79,7 +81,9 @@ public final class ExtentTable {
   public List<ExtentRow> page(long afterPid, int limit) {
     int found = Arrays.binarySearch(pids, 0, end, afterPid);
     var page = new ArrayList<ExtentRow>();
-    for (int index = found < 0 ? -found - 1 : found + 1; index < end && page.size() < limit; index++) {
+    for (int index = found < 0 ? -found - 1 : found + 1;
+        index < end && page.size() < limit;
+        index++) {
       var row = rows[index];
       if (row != null) {
         page.add(row);

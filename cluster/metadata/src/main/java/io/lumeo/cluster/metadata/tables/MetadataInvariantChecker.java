@@ -61,7 +61,10 @@ public final class MetadataInvariantChecker {
 
   private void checkWriter(ExtentRow extent) {
     var writer = extent.writer;
-    check(extent.isQuiescent() == (writer == null), extent, "must have a writer if and only if it is active");
+    check(
+        extent.isQuiescent() == (writer == null),
+        extent,
+        "must have a writer if and only if it is active");
     if (writer != null) {
       check(extent.refCount == 1, extent, "is active but does not have exactly one reference");
       check(extent.children.length == 0, extent, "is active although it has children");
@@ -74,7 +77,10 @@ public final class MetadataInvariantChecker {
 
   private void checkTable(ClusterVolumeRow row) {
     var volume = row.volume;
-    check(row.slots.length == tables.geometry.slotCount(volume.sizeBytes()), row, "has the wrong number of slots");
+    check(
+        row.slots.length == tables.geometry.slotCount(volume.sizeBytes()),
+        row,
+        "has the wrong number of slots");
     check(
         !tables.leases.containsKey(row.uuid()) || !(volume.snapshot() || volume.trashed()),
         row,
@@ -82,7 +88,10 @@ public final class MetadataInvariantChecker {
     for (int slot = 0; slot < row.slots.length; slot++) {
       var extent = row.slots[slot];
       boolean readOnly = volume.snapshot() || extent.refCount > 1 || extent.children.length > 0;
-      check(tables.extents.get(extent.pid) == extent, extent, "is referenced but missing from the extent table");
+      check(
+          tables.extents.get(extent.pid) == extent,
+          extent,
+          "is referenced but missing from the extent table");
       check(row.cow.get(slot) || !readOnly, extent, "is read-only but not copy-on-write");
       check(!row.cow.get(slot) || extent.isQuiescent(), extent, "is shared and active");
     }
@@ -91,7 +100,10 @@ public final class MetadataInvariantChecker {
   private void checkStripe(StripeRow stripe) {
     var fragments = stripe.fragments();
     var nodes = fragments.stream().flatMap(it -> tables.located(it).stream()).toList();
-    check(Set.copyOf(nodes).size() == nodes.size(), stripe.volume(), "has two fragments on one datanode");
+    check(
+        Set.copyOf(nodes).size() == nodes.size(),
+        stripe.volume(),
+        "has two fragments on one datanode");
     check(
         stripe.original() != null
             || fragments.stream().filter(it -> it.currentReplicas() > 0).count() >= stripe.data,
@@ -110,9 +122,13 @@ public final class MetadataInvariantChecker {
     }
     for (var row : lineage.members.values()) {
       long costBytes = Arrays.stream(row.slots).mapToLong(tables.accounting::costBytes).sum();
-      check(row.sharedBytes + row.uniqueBytes == costBytes, row, "has shared and unique sizes that do not add up to its cost");
+      check(
+          row.sharedBytes + row.uniqueBytes == costBytes,
+          row,
+          "has shared and unique sizes that do not add up to its cost");
       unexplainedBytes -= row.uniqueBytes;
-      unexplainedBytes -= row.pendingChildren.values().stream().mapToLong(tables.accounting::costBytes).sum();
+      unexplainedBytes -=
+          row.pendingChildren.values().stream().mapToLong(tables.accounting::costBytes).sum();
     }
     check(unexplainedBytes == 0, "lineage " + lineage.id, "has unique sizes that do not add up");
   }
@@ -126,7 +142,8 @@ public final class MetadataInvariantChecker {
               : tables.geometry.extentBlocks();
     }
     check(
-        node.space.allocatedBytes(SpaceAccountingProfile.STRICT) >= heldBlocks * tables.geometry.blockBytes(),
+        node.space.allocatedBytes(SpaceAccountingProfile.STRICT)
+            >= heldBlocks * tables.geometry.blockBytes(),
         node.id(),
         "holds and reserves more than is allocated");
   }
@@ -136,7 +153,9 @@ public final class MetadataInvariantChecker {
     try {
       var image = new ByteArrayOutputStream();
       MetadataSnapshotCodec.write(tables, image);
-      var fresh = MetadataSnapshotCodec.read(tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+      var fresh =
+          MetadataSnapshotCodec.read(
+              tables.geometry, new ByteArrayInputStream(image.toByteArray()));
       var kept = derived(tables);
       var computed = derived(fresh);
       if (!kept.equals(computed)) {

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.tables;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.LeaseHolder;
 import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.restore.BackupRestoreState;
@@ -24,13 +24,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// All tables of the masters' state, with extent mutators that keep [ExtentAccounting] consistent. Not
-/// thread-safe.
+/// All tables of the masters' state, with extent mutators that keep [ExtentAccounting] consistent.
+/// Not thread-safe.
 public final class MetadataTables {
   /// A join token.
   ///
   /// @param redeemedBy the node and key that redeemed it; null if unused, empty if revoked
-  public record JoinTokenRow(PeerIdentity.Role role, Instant expires, @Nullable String redeemedBy) {}
+  public record JoinTokenRow(
+      PeerIdentity.Role role, Instant expires, @Nullable String redeemedBy) {}
 
   /// Limits on the size of volume metadata. Thin volumes use no disk space, and a command that
   /// exhausted the heap would crash all masters, again on every restart. The limits must be equal
@@ -162,8 +163,7 @@ public final class MetadataTables {
     var row = extents.get(pid);
     if (row == null) {
       throw new ClusterException(
-          Code.NOT_FOUND,
-          "extent " + pid + " does not exist; its volume may have been deleted");
+          Code.NOT_FOUND, "extent " + pid + " does not exist; its volume may have been deleted");
     }
     return row;
   }

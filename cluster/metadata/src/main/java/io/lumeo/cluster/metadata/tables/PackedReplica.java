@@ -56,7 +56,8 @@ public final class PackedReplica {
     return (int) (replica >>> MAPPED_SHIFT) & MAX_BLOCKS;
   }
 
-  public static long withBlockCounts(long replica, int heldBlocks, int sharedBlocks, int mappedBlocks) {
+  public static long withBlockCounts(
+      long replica, int heldBlocks, int sharedBlocks, int mappedBlocks) {
     return (replica & ((1L << HELD_SHIFT) - 1))
         | ((long) heldBlocks << HELD_SHIFT)
         | ((long) sharedBlocks << SHARED_SHIFT)

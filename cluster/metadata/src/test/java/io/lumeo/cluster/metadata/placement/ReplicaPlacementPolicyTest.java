@@ -9,14 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.PlacementViolationPage;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
+import io.lumeo.cluster.metadata.PlacementViolationPage;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +44,8 @@ class ReplicaPlacementPolicyTest {
   @Test
   void theLocalDatanodeComesFirstAndTheOthersFillEvenly() {
     var cluster = ModelCluster.of(TINY, 4, 100);
-    cluster.change(create("v", 12 * EXTENT, new ClusterVolumeChange.Options(2, 1, true, "h3", false)));
+    cluster.change(
+        create("v", 12 * EXTENT, new ClusterVolumeChange.Options(2, 1, true, "h3", false)));
 
     assertEquals("d3", cluster.extent("v", 7).located().getFirst());
     assertEquals(List.of(4, 4, 12, 4), extents(cluster));
@@ -86,7 +87,8 @@ class ReplicaPlacementPolicyTest {
     // The extent would fit only by using the reserve.
     cluster.addNode("d4", "h4", "z", 1);
     assertEquals(
-        List.of("no other datanode has enough free space; add a disk or a datanode, or delete volumes"),
+        List.of(
+            "no other datanode has enough free space; add a disk or a datanode, or delete volumes"),
         cluster.state.blockedReservations(10));
 
     cluster.addNode("d5", "h5", "z", 100);
@@ -103,7 +105,8 @@ class ReplicaPlacementPolicyTest {
     cluster.write("two", 0, 0);
     cluster.apply(new MetadataCommand.SetLiveness("d1", false));
 
-    assertEquals(List.of(2L, 1L), state.extentsToRepair(9).stream().map(ExtentMetadata::pid).toList());
+    assertEquals(
+        List.of(2L, 1L), state.extentsToRepair(9).stream().map(ExtentMetadata::pid).toList());
     assertEquals(1, cluster.info("two").fewestReplicas());
     assertEquals(new PlacementResult.Found("d3"), state.placeReplica(2, Set.of()));
     assertTrue(state.placeReplica(1, Set.of()).toString().contains("add a datanode"));
@@ -147,13 +150,17 @@ class ReplicaPlacementPolicyTest {
     cluster.converge();
 
     var move =
-        cluster.state.findSpreadMove(cluster.state.findPlacementViolations(0, 10).pids().getFirst()).orElseThrow();
+        cluster
+            .state
+            .findSpreadMove(cluster.state.findPlacementViolations(0, 10).pids().getFirst())
+            .orElseThrow();
     assertEquals("c", move.to());
     cluster.copy(move.pids().getFirst(), move.to());
     cluster.drop(move.pids().getFirst(), move.from());
     cluster.converge();
 
-    assertEquals(new PlacementViolationPage(List.of(), 0), cluster.state.findPlacementViolations(0, 10));
+    assertEquals(
+        new PlacementViolationPage(List.of(), 0), cluster.state.findPlacementViolations(0, 10));
   }
 
   @Test

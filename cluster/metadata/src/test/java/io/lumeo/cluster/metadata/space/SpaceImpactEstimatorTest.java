@@ -31,16 +31,14 @@ class SpaceImpactEstimatorTest {
   }
 
   @SeededTest(seeds = 10, nightly = 300)
-  void previewIsExactForThickVolumeAndSnapshots(Random random)
-      throws ClusterException {
+  void previewIsExactForThickVolumeAndSnapshots(Random random) throws ClusterException {
     history(random, true, false);
   }
 
   /// The masters do not know which successor shares a block, so a deletion may free more than
   /// estimated here. Everything else is exact.
   @SeededTest(seeds = 10, nightly = 300)
-  void previewNeverOverestimatesFreedSpaceForMixedClones(Random random)
-      throws ClusterException {
+  void previewNeverOverestimatesFreedSpaceForMixedClones(Random random) throws ClusterException {
     history(random, true, true);
   }
 

@@ -6,13 +6,13 @@ import static io.lumeo.cluster.metadata.ModelCluster.create;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
+import io.lumeo.cluster.metadata.MetadataCommand;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.ExtentSlot;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.util.List;
 import java.util.Set;
@@ -46,11 +46,14 @@ class StripeCommandHandlerTest {
     var otherMachine = holder(cluster, fragments.getLast()).replace('d', 'h');
     cluster.addNode("twin", otherMachine, "another zone", 1000);
 
-    assertThat(cluster.state.placeReplica(first, Set.of())).isInstanceOf(PlacementResult.None.class);
+    assertThat(cluster.state.placeReplica(first, Set.of()))
+        .isInstanceOf(PlacementResult.None.class);
     cluster.assertRejected(Code.STALE, new MetadataCommand.AddReplica(first, "twin"));
     assertThat(cluster.state.findSpreadMove(first)).isEmpty();
-    assertThat(cluster.state.findPlacementViolations(0, 100).pids()).containsExactly(fragments.getLast());
-    assertThat(cluster.state.findSpreadMove(fragments.getLast()).orElseThrow().to()).isEqualTo("twin");
+    assertThat(cluster.state.findPlacementViolations(0, 100).pids())
+        .containsExactly(fragments.getLast());
+    assertThat(cluster.state.findSpreadMove(fragments.getLast()).orElseThrow().to())
+        .isEqualTo("twin");
   }
 
   @Test
@@ -131,7 +134,8 @@ class StripeCommandHandlerTest {
   private static long seal(ModelCluster cluster, String name) {
     cluster.change(create(name, EXTENT, options(1, false)));
     cluster.write(name, 0, 0, 1, 2, 3);
-    cluster.change(new ClusterVolumeChange.Update("#" + name, null, List.of(), List.of(), null, true));
+    cluster.change(
+        new ClusterVolumeChange.Update("#" + name, null, List.of(), List.of(), null, true));
     cluster.converge();
     return cluster.extent(name, 0).pid();
   }

@@ -29,10 +29,13 @@ public record DirectoryRuleUpdate(
             applyTo(old.redundancy().erasureCoding())));
   }
 
-  private RedundancyPolicy.@Nullable ErasureCoding applyTo(RedundancyPolicy.@Nullable ErasureCoding old)
-      throws StorageException {
-    var scheme = erasureCoding == null && old != null ? old.data() + "+" + old.parity() : erasureCoding;
-    if ((scheme == null || scheme.equals("none")) && erasureCodingAfter == null && erasureCodingMinBytes == null) {
+  private RedundancyPolicy.@Nullable ErasureCoding applyTo(
+      RedundancyPolicy.@Nullable ErasureCoding old) throws StorageException {
+    var scheme =
+        erasureCoding == null && old != null ? old.data() + "+" + old.parity() : erasureCoding;
+    if ((scheme == null || scheme.equals("none"))
+        && erasureCodingAfter == null
+        && erasureCodingMinBytes == null) {
       return null;
     }
     if (scheme == null || !scheme.matches("\\d{1,3}\\+\\d{1,3}")) {

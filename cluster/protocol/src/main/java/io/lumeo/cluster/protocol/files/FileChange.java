@@ -17,7 +17,8 @@ public sealed interface FileChange {
   /// span.
   ///
   /// @param pendingSpans the expected number of spans in the pending upload; 0 if there is none
-  record UploadContent(long pendingUpload, int pendingSpans, @Nullable WrittenSpan last, String etag) {}
+  record UploadContent(
+      long pendingUpload, int pendingSpans, @Nullable WrittenSpan last, String etag) {}
 
   // Files
 
@@ -31,7 +32,10 @@ public sealed interface FileChange {
   record DiscardPendingUpload(long pendingUpload) implements FileChange {}
 
   record Put(
-      String path, UploadContent content, SortedMap<String, String> metadata, FilePrecondition precondition)
+      String path,
+      UploadContent content,
+      SortedMap<String, String> metadata,
+      FilePrecondition precondition)
       implements FileChange {}
 
   /// Creates a version that shares the spans of another.
@@ -59,12 +63,13 @@ public sealed interface FileChange {
 
   record BeginUpload(String path, SortedMap<String, String> metadata) implements FileChange {}
 
-  record PutPart(long upload, int number, UploadContent content, String checksum) implements FileChange {}
+  record PutPart(long upload, int number, UploadContent content, String checksum)
+      implements FileChange {}
 
   /// Creates a version from the given parts.
   ///
-  /// @param partIdTotal the total of the part ids. Ids only increase, so a replaced part changes the
-  ///     total, which fails with `STALE`
+  /// @param partIdTotal the total of the part ids. Ids only increase, so a replaced part changes
+  ///   the total, which fails with `STALE`
   record CompleteUpload(
       long upload,
       List<Integer> numbers,

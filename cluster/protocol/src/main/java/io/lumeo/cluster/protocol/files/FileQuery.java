@@ -4,9 +4,9 @@ package io.lumeo.cluster.protocol.files;
 /// newest first.
 ///
 /// @param delimiter if not empty, paths that contain it after the prefix are rolled up into one
-///     directory, which ends with it
+///   directory, which ends with it
 /// @param after the page starts after this path, or after everything in this directory; empty for
-///     the first page
+///   the first page
 /// @param afterVersion if not 0, the page starts with the older versions of `after`
 /// @param limit the maximum number of files and directories combined, capped at [#MAX_LIMIT]
 public record FileQuery(

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 ///
 /// @param id unique in the cluster; later versions have greater ids
 /// @param etag the hex MD5 of the content; for a multipart upload, the MD5 of the parts' MD5s, a
-///     hyphen and the part count, as in S3. Empty for a delete marker
+///   hyphen and the part count, as in S3. Empty for a delete marker
 /// @param latest whether the path has no later version or delete marker
 public record FileVersion(
     long id,

@@ -7,7 +7,8 @@ import java.util.SortedMap;
 
 /// A file that is being uploaded in numbered parts. The upload outlives the process that started
 /// it.
-public record MultipartUpload(long id, String path, Instant begunAt, SortedMap<String, String> metadata) {
+public record MultipartUpload(
+    long id, String path, Instant begunAt, SortedMap<String, String> metadata) {
   /// The highest part number; numbering starts at 1.
   public static final int MAX_PARTS = 10_000;
 

@@ -4,7 +4,7 @@ package io.lumeo.cluster.protocol.status;
 /// A latency is 0 if there were too few samples.
 ///
 /// @param asyncWal whether it uses `wal_sync_mode: async`, so that clients need not wait for its
-///     disks
+///   disks
 /// @param slowestDisk the name of the disk that the next three values describe
 /// @param diskMicros the disk's mean I/O latency over one minute
 /// @param readWaitMicros the mean time that a read waited for one of the `read_threads`

@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
 /// A node or administrator that has joined with a token, or whose certificates were revoked.
 ///
 /// @param revocations the revocation count. A certificate records the count at the time its holder
-///     joined, even after renewals, and is rejected once the count is higher. A name can therefore
-///     rejoin, and revocation does not depend on clocks.
+///   joined, even after renewals, and is rejected once the count is higher. A name can therefore
+///   rejoin, and revocation does not depend on clocks.
 public record EnrolledPeer(PeerIdentity peer, int revocations) {
   /// Returns a checksum of the revocations in a list, so that two nodes can compare their lists. A
   /// total would not suffice, because restored masters may know fewer revocations. Always below -1.

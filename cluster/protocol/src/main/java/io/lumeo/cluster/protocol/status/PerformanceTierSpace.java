@@ -8,7 +8,7 @@ package io.lumeo.cluster.protocol.status;
 /// @param pinnedBytes the space that the masters have allocated for pinned extents
 /// @param plannedBytes `pinnedBytes` plus the space admitted for further pinned extents
 /// @param inFlightBytes new thin extents and thick allocations in progress that are not yet in the
-///     report
+///   report
 public record PerformanceTierSpace(
     DatanodeStatus.TierUsage report, long pinnedBytes, long plannedBytes, long inFlightBytes) {
   private static final int THROTTLE_BELOW_FREE_PERCENT = 10;
@@ -19,7 +19,8 @@ public record PerformanceTierSpace(
 
   /// Creates an instance from the report alone.
   public static PerformanceTierSpace of(DatanodeStatus.TierUsage report) {
-    return new PerformanceTierSpace(report, report.thickReservedBytes(), report.thickReservedBytes(), 0);
+    return new PerformanceTierSpace(
+        report, report.thickReservedBytes(), report.thickReservedBytes(), 0);
   }
 
   /// Returns the available part of the pinned reservation. After a disk failure, thin data has

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.protocol.status;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// The status of a cluster volume or snapshot. Sizes are in bytes and include all replicas.
 ///
 /// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
-///     or rolled back to
+///   or rolled back to
 /// @param sharedBytes the cost of its shared extents; -1 until the next scan
 /// @param uniqueBytes the cost of its unshared extents; -1 until the next scan
 /// @param mappedBytes the approximate part of its size that holds data

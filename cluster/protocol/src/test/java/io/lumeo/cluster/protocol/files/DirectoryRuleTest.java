@@ -31,6 +31,7 @@ class DirectoryRuleTest {
     var edited = new DirectoryRuleUpdate(null, null, 2, null, null, null).applyTo("a/", coded);
     assertThat(edited.keepVersions()).hasDays(7);
     assertThat(edited.redundancy())
-        .isEqualTo(new RedundancyPolicy(2, new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 100)));
+        .isEqualTo(
+            new RedundancyPolicy(2, new RedundancyPolicy.ErasureCoding(6, 3, Duration.ZERO, 100)));
   }
 }

@@ -48,12 +48,15 @@ class PerformanceTierSpaceTest {
       var report = new DatanodeStatus.TierUsage(2 * sizes[0], sizes[1], sizes[2], sizes[3]);
       var tier = new PerformanceTierSpace(report, sizes[4], sizes[5], sizes[6]);
       assertTrue(
-          tier.admitsThin() || (tier.shouldThrottle(false) && tier.shouldThrottle(true)), tier::toString);
+          tier.admitsThin() || (tier.shouldThrottle(false) && tier.shouldThrottle(true)),
+          tier::toString);
       assertTrue(tier.shouldThrottle(true) || !tier.shouldThrottle(false), tier::toString);
     }
   }
 
-  private static PerformanceTierSpace tier(long valid, long thinUsed, long thickUsed, long thickReserved) {
-    return PerformanceTierSpace.of(new DatanodeStatus.TierUsage(valid, thinUsed, thickUsed, thickReserved));
+  private static PerformanceTierSpace tier(
+      long valid, long thinUsed, long thickUsed, long thickReserved) {
+    return PerformanceTierSpace.of(
+        new DatanodeStatus.TierUsage(valid, thinUsed, thickUsed, thickReserved));
   }
 }
