@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "Volume group {{ $labels.vg }} on {{ $labels.host }} misses {{ $value }} of its devices"
           description: "Volumes on them are lost or without redundancy, and the group can hardly be changed."
-          next_steps: "pvs -o+pv_missing,pv_uuid # only looks; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.\nlumeo doctor --host '{{ $labels.host }}' # only looks\nDo not take it out of the group before you know what lies there."
+          next_steps: "pvs -o+pv_missing,pv_uuid # only looks; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the troubleshooting guide.\nlumeo doctor --host '{{ $labels.host }}' # only looks\nDo not take it out of the group before you know what lies there."
       - alert: DeviceDuplicate
         expr: "lumeo_problem{code=\"device-duplicate\"} >= 1"
         for: "120s"
