@@ -280,7 +280,7 @@ class BuiltInAlertRulesTest {
 
   private static String table() {
     var table =
-        new StringBuilder("| code | steps | after | what it means |\n| --- | --- | --- | --- |\n");
+        new StringBuilder("| code | steps | after | meaning |\n| --- | --- | --- | --- |\n");
     for (var code : ProblemCode.alerts()) {
       var rule = BuiltInAlertRules.of(code);
       var what =
@@ -293,7 +293,7 @@ class BuiltInAlertRulesTest {
               .collect(Collectors.joining(", "));
       var hold =
           rule.hold().isZero()
-              ? "at once"
+              ? "immediately"
               : MetricUnit.SECONDS.format((double) rule.hold().toSeconds());
       table.append(
           "| `%s` | %s | %s | %s |\n".formatted(code.id(), steps, hold, what + rule.meaning()));
