@@ -241,7 +241,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "Damaged replicas on n1 are not being repaired"
-              description: "lumeo cluster status says why."
+              description: "lumeo cluster status shows the reason."
   - name: "ReplicasMissing"
     interval: 30s
     input_series:
@@ -255,7 +255,7 @@ tests:
           - exp_labels: {cluster: "a", severity: "warning"}
             exp_annotations:
               summary: "Extents of a lack replicas"
-              description: "lumeo cluster status says what repair waits for."
+              description: "lumeo cluster status shows why repair is blocked."
   - name: "DataUnavailable"
     interval: 30s
     input_series:

@@ -122,7 +122,7 @@ groups:
           severity: warning
         annotations:
           summary: "Damaged replicas on {{ $labels.node }} are not being repaired"
-          description: "lumeo cluster status says why."
+          description: "lumeo cluster status shows the reason."
       - alert: ReplicasMissing
         expr: max by (cluster) (lumeofs_degraded_extents) > 0
         for: 30m
@@ -130,7 +130,7 @@ groups:
           severity: warning
         annotations:
           summary: "Extents of {{ $labels.cluster }} lack replicas"
-          description: "lumeo cluster status says what repair waits for."
+          description: "lumeo cluster status shows why repair is blocked."
       - alert: DataUnavailable
         expr: max by (cluster) (lumeofs_unavailable_extents) > 0
         for: 1m

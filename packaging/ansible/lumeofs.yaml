@@ -57,7 +57,7 @@
                 and ansible_play_hosts | map('extract', hostvars, ['lumeofs_certificates', 'matched']) | sum == 0)
         fail_msg: >-
           {{ lumeofs_first_master }} is left out or has no {{ lumeofs_admin_directory }}, and other machines are left out or belong to a cluster;
-          run it on all machines, and list first among the masters one that has this directory ('lumeo cluster join' makes it)
+          run it on all machines, and list first among the masters one that has this directory ('lumeo cluster join' creates it)
         quiet: true
       run_once: true
 

@@ -10,7 +10,7 @@
 #   --disk     a directory whose file system is looked at; default: those in /data/lumeofs,
 #              /var/lib/lumeofs and the logs
 #
-# The exit code is 0 if all is well, 1 if something action required, and 2 for a wrong command line.
+# The exit code is 0 if all is well, 1 if action is required, and 2 for a wrong command line.
 set -euo pipefail
 shopt -s nullglob
 

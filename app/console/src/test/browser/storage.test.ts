@@ -25,7 +25,7 @@ async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void>
   const dialog = page.getByRole('dialog');
   const submit = dialog.getByRole('button', { name: 'Roll back' });
   await page.getByRole('button', { name: 'Roll back', exact: true }).click();
-  await dialog.getByText(/becomes what .*before is/).waitFor();
+  await dialog.getByText(/will be rolled back to .*before/).waitFor();
   const target = await dialog.getByRole('combobox').inputValue();
 
   await api('POST', '/systems/local/snapshots', { name: 'later', origin: 'work' });
@@ -39,7 +39,7 @@ async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void>
   await planned;
 
   await dialog.getByRole('combobox').selectOption({ index: 0 });
-  await dialog.getByText(/becomes what .*later is/).waitFor();
+  await dialog.getByText(/will be rolled back to .*later/).waitFor();
   await api('DELETE', '/systems/local/snapshots/later?now=true');
   await dialog.getByRole('option', { name: /^later/ }).waitFor({ state: 'detached' });
   expect(await submit.isDisabled()).toBe(true);

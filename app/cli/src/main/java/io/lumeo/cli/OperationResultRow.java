@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /// The result of one operation on a host.
 ///
-/// @param result `done`, `would`, `refused`, `skipped` or `failed`
+/// @param result `done`, `dry-run`, `refused`, `skipped` or `failed`
 /// @param commands what would be run, each as an argument vector; empty for what was done
 /// @param exitCode what the process would say of this alone
 public record OperationResultRow(
@@ -44,10 +44,10 @@ public record OperationResultRow(
       case PLANNED ->
           of(
               result,
-              "would",
+              "dry-run",
               message,
               result.commands().isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE);
-      case DRY_RUN -> of(result, "would", "would " + message, ExitCode.WOULD_CHANGE);
+      case DRY_RUN -> of(result, "dry-run", "would " + message, ExitCode.WOULD_CHANGE);
       case UP_TO_DATE -> of(result, "done", "already up to date", ExitCode.OK);
       case REFUSED -> of(result, "refused", message, ExitCode.REFUSED);
       case SKIPPED -> of(result, "skipped", message, ExitCode.UNSUPPORTED);

@@ -338,7 +338,7 @@ class CommandsTest {
     ok("volume", "create", "v", "1M");
     fails(11, "rename that one first", pasted(hints.get(1), null));
     ok("volume", "rename", "v", "other");
-    assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' is restored\n");
+    assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' restored\n");
 
     ok("volume", "delete", "v");
     fails(2, "use --yes", pasted(hints.get(2), null));
@@ -418,7 +418,7 @@ class CommandsTest {
         .isEqualTo("would move 'v' to the trash\n");
     assertThat(would("volume", "resize", "v", "1M", "-n").out())
         .isEqualTo("would shrink 'v' to 1 MiB\n");
-    assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would give");
+    assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would deallocate");
     assertThat(would("snapshot", "create", "v", "t", "-n").out()).contains("would take");
     assertThat(would("snapshot", "rollback", "v", "--to", "s", "-n", "--no-safety").out())
         .contains("would roll 'v'");
@@ -487,7 +487,7 @@ class CommandsTest {
     fails(11, "already", lumeo.run("pool", "create", "-n"));
     fails(
         2,
-        "is smaller than one data block",
+        "is smaller than one block",
         empty.run("pool", "create", "--data-size", "1K", "-n"));
     fails(
         2,
@@ -661,7 +661,7 @@ class CommandsTest {
     for (var group : List.of(new String[] {}, new String[] {"volume"})) {
       var asked = bare(group);
       assertThat(asked.exitCode()).isEqualTo(2);
-      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("Commands:");
+      assertThat(asked.err()).startsWith("Usage: lumeo ").contains("\n  clone ");
     }
   }
 

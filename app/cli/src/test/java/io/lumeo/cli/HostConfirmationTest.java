@@ -194,7 +194,7 @@ class HostConfirmationTest {
       var outcome = roomy.run("tune", study, "--group", "vg");
       assertThat(outcome.err())
           .as(study)
-          .startsWith("lumeo: create scratch volumes of up to ")
+          .startsWith("lumeo: confirmation required: create scratch volumes of up to ")
           .endsWith("; use --yes to proceed\n")
           .hasLineCount(1);
       assertThat(outcome.exitCode()).as(study).isEqualTo(2);

@@ -153,7 +153,7 @@ class PoolCheckCommandTest {
     String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
     PoolConfiguration.prepare(directory);
     var record = Files.createDirectory(directory.resolve("state/audit.jsonl"));
-    assertThat(CommandLineFixture.run(null, words).err()).contains("audit log cannot be written");
+    assertThat(CommandLineFixture.run(null, words).err()).contains("cannot be audited");
     assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
 
     Files.delete(record);

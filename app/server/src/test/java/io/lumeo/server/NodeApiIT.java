@@ -264,7 +264,7 @@ class NodeApiIT {
   void doctorSaysWhatIsToBlameForASlowCluster() throws IOException {
     assertThat(doctorWith(40_000, 0, 0)).contains("disk disk-1 of datanode-1 is slow: 40 ms");
     assertThat(doctorWith(0, 0, 30_000)).contains("the network to datanode-1 is slow: 30 ms");
-    assertThat(doctorWith(0, 9000, 0)).contains("datanode-1 wait 9 ms", "'read_threads'");
+    assertThat(doctorWith(0, 9000, 0)).contains("datanode-1 are queued for 9 ms", "'read_threads'");
     assertThat(cluster.run("doctor --output json").output()).contains("\"cluster-slow\"");
     planted.clear();
   }

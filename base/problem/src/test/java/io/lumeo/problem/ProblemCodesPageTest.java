@@ -19,7 +19,7 @@ class ProblemCodesPageTest {
 
       Every problem has a stable code: the `code` field in the JSON of the doctor, of alerts, of a cluster's status and of REST errors.
       Scripts should use the code and the named `arguments`, because the wording may change. A name in braces below is an argument.
-      [Alerts](../alerts.md) lists the thresholds of each alert.
+      [Alerts](alerts.md) lists the thresholds of each alert.
       """;
 
   @Test

@@ -257,7 +257,7 @@ final class InMemoryCeph implements CommandRunner {
   }
 
   private Object script(List<String> line, ByteBuffer input) {
-    if (!line.get(3).equals("sum")) {
+    if (!line.get(3).equals("checksum")) {
       return answer(line.subList(line.get(3).equals("frozen") ? 5 : 6, line.size()), input);
     }
     var digest = new PaddedDigest();

@@ -158,7 +158,7 @@ class ThirdPartyLayoutsTest {
   void aCacheVolumeNeedsANewerLvmForSnapshots() throws StorageSystemException {
     var data = cached(host.thick("data", 10), "cache", "cache,cachevol");
     var snapshot = new Change.CreateSnapshot(data.uuid, "s", STORE, true, true, NONE);
-    assertRefused(snapshot, "LVM 2.03.16 fails");
+    assertRefused(snapshot, "LVM 2.03.16 cannot snapshot");
 
     host.version = "2.03.24";
     apply(snapshot);

@@ -95,9 +95,9 @@ class ExternalIdentityTest {
     accounts.addUser("ada", UserRole.ADMINISTRATOR, PASSWORD);
     enter("8", "bob", UserRole.VIEWER);
 
-    assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("another user 'ada'");
-    assertThat(why(logIn("9", "bob", UserRole.VIEWER))).contains("another user 'bob'");
-    assertThat(why(logIn("10", "owner", UserRole.VIEWER))).contains("another user 'owner'");
+    assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("another user named 'ada'");
+    assertThat(why(logIn("9", "bob", UserRole.VIEWER))).contains("another user named 'bob'");
+    assertThat(why(logIn("10", "owner", UserRole.VIEWER))).contains("another user named 'owner'");
     assertThat(accounts.user("ada").role()).isEqualTo(UserRole.ADMINISTRATOR);
   }
 

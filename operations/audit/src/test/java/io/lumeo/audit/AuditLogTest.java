@@ -252,7 +252,7 @@ class AuditLogTest {
                   AuditLogFixture.entry("many")
                       .withTargets(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
       assertThat(many.entry().targets()).hasSize(200);
-      assertThat(many.entry().reason()).contains("shortened: it was", "of 5000 targets");
+      assertThat(many.entry().reason()).contains("shortened: it was", "with 5000 targets");
       assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(2, 0, 0));
     }
   }

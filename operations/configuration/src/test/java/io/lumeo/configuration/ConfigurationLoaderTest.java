@@ -85,7 +85,7 @@ class ConfigurationLoaderTest {
     assertThat(refused(source.reload("anna", "gone")))
         .singleElement()
         .asString()
-        .contains("does not exist" + main);
+        .contains(main + " does not exist");
     assertThat(poll()).isEqualTo(Duration.ofSeconds(5));
     assertThat(history.versions()).hasSize(1);
   }
@@ -190,7 +190,7 @@ class ConfigurationLoaderTest {
   @Test
   void aSourceThatCannotBeReadIsNamed() throws IOException {
     var reader = new ConfigurationDirectory(main);
-    assertThatThrownBy(reader::read).hasMessageContaining("does not exist" + main);
+    assertThatThrownBy(reader::read).hasMessageContaining(main + " does not exist");
     Files.createDirectory(main);
     assertThatThrownBy(reader::read).hasMessageContaining("is not a file");
     Files.delete(main);

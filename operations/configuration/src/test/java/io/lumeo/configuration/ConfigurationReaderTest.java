@@ -275,7 +275,7 @@ class ConfigurationReaderTest {
             "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs but found the text 'pol'; did you"
                 + " mean 'pool'?",
             "9:5: hosts[2]: the key 'name' is missing: the host name, used by other sections",
-            "10:13: hosts[2].directory: '/srv/../etc' must not contain . or .. components",
+            "10:16: hosts[2].directory: '/srv/../etc' must not contain . or .. components",
             "13:22: policies[p].volumes[0].host: unknown host 'nowhere'",
             "13:31: policies[p].volumes[0].nam: unknown key; did you mean 'name'?",
             "14:19: policies[p].schedule: '1 2 ! 4 5' is not a valid schedule:"
@@ -533,7 +533,7 @@ class ConfigurationReaderTest {
         .containsExactly(
             "conf.d/1.yaml:1:15: server.tls: the key 'key' is missing: the private key in"
                 + " PEM format",
-            "3:26: server.pool.nbd: 192.0.2.1:10809 is reachable from other machines, and"
+            "3:29: server.pool.nbd: 192.0.2.1:10809 is reachable from other machines, and"
                 + " NBD has no authentication; use 127.0.0.1");
     assertThat(SampleConfig.errors("server: {listen: '0.0.0.0:9000'}"))
         .containsExactly(

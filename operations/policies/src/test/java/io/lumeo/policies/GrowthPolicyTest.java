@@ -49,7 +49,7 @@ class GrowthPolicyTest {
     assertThat(grow(decide(pool(100, 99).rule(step(new SizeOrPercent.Bytes(5 * GIB))))))
         .returns(125 * GIB, Grow::toBytes)
         .returns(
-            "vg0/pool0 is 99 % full, at or over 80 %; 5 steps of 5 GiB bring it below",
+            "vg0/pool0 is 99 % full, at or over 80 %; 5 steps of 5 GiB bring it below the threshold",
             Grow::reason);
   }
 

@@ -170,7 +170,7 @@ class AdviceTest {
         .containsExactly("striped", "linear");
     assertThat(advice.getFirst().reasons())
         .containsExactly(
-            "beside linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",
+            "relative to linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",
             "a striped volume is lost if any of its devices fails, and needs space on all"
                 + " of them to grow");
   }

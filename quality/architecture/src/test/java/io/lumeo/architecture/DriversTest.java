@@ -15,7 +15,7 @@ class DriversTest {
 
   /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =
-      "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|ServedVolumes)";
+      "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|NbdVolumeInspector)";
 
   @Test
   void onlyItsOwnVerbsKnowTheLvmDriver() {
@@ -53,7 +53,7 @@ class DriversTest {
   @Test
   void onlyWhoReadsOrOpensALocationKnowsItsKind() {
     onlyKnownTo(
-        "configuration.settings.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|Provided)",
+        "configuration.settings.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|DriverLocation)",
         DRIVERS + "|configuration.settings.(HostSettings|HostKeys)");
   }
 
@@ -77,8 +77,8 @@ class DriversTest {
             "Plan.<init>",
             "VolumeTags.trashUntil",
             "VolumeTags.trashedUntilIn",
-            "VolumeTags.arriving",
-            "VolumeTags.checkOfNew",
+            "VolumeTags.incompleteCopy",
+            "VolumeTags.checkForNewVolume",
             "VolumeTags.checkNotReserved");
   }
 

@@ -63,7 +63,7 @@ class HttpStackTest {
     classes()
         .that()
         .haveNameMatching(
-            ".*\\.(Route|ErrorResponse|Authenticator|OpenApiGenerator|SlowRequestLog|HelidonHandlerAdapter|HttpRequestBody)")
+            ".*\\.(ApiRoute|ErrorResponse|RequestAuthenticator|OpenApiGenerator|SlowRequestLog|HelidonHandlerAdapter|HttpRequestBody)")
         .should()
         .resideInAPackage(HTTP)
         .check(ProductionCode.CLASSES);

@@ -26,7 +26,7 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // Magic strings of file formats.
-            "Catalog", "Uuids", "DirectoryBackupIndex");
+            "VolumeCatalog", "DirectoryBackupIndex");
   }
 
   @Test
@@ -39,13 +39,13 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // The JDK reports some errors, such as ENOSPC, only as text.
-            "Blame",
+            "ConnectFailureCause",
             "SmallTmpfs",
             "ExitCode",
             "DiskFullAuditor",
             "NodeSupervisor",
             // The message of an outbox entry is an ID.
-            "Alerting");
+            "AlertEngine");
   }
 
   private static List<Path> sourcesMatching(String regex) throws IOException {

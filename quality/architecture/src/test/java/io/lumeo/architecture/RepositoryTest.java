@@ -74,17 +74,17 @@ class RepositoryTest {
     assertThat(quoted)
         .containsExactlyInAnyOrder(
             "SnapshotCopyPlanner.java: lvchange --zero",
-            "Diagnosis.java: lvchange --refresh", // of a RAID
-            "Diagnosis.java: lvchange --syncaction",
-            "Diagnosis.java: lvchange -ay --config",
-            "Diagnosis.java: lvconvert --repair", // of a RAID
-            "Diagnosis.java: vgimport %s",
-            "Guards.java: lvchange --alloc",
-            "Guards.java: lvconvert --uncache",
-            "Guards.java: vgcfgrestore --list",
-            "Guards.java: vgchange -p",
-            "Guards.java: vgrename %s",
-            "Planner.java: lvreduce --resizefs", // LVM's volumes are not shrunk from here
+            "LvmHealthEvaluator.java: lvchange --refresh", // of a RAID
+            "LvmHealthEvaluator.java: lvchange --syncaction",
+            "LvmHealthEvaluator.java: lvchange -ay --config",
+            "LvmHealthEvaluator.java: lvconvert --repair", // of a RAID
+            "LvmHealthEvaluator.java: vgimport %s",
+            "LvmChangeValidator.java: lvchange --alloc",
+            "LvmChangeValidator.java: lvconvert --uncache",
+            "LvmChangeValidator.java: vgcfgrestore --list",
+            "LvmChangeValidator.java: vgchange -p",
+            "LvmChangeValidator.java: vgrename %s",
+            "LvmPlanner.java: lvreduce --resizefs", // LVM's volumes are not shrunk from here
             "ThinPoolPlanner.java: lvconvert --repair"); // without a spare
   }
 

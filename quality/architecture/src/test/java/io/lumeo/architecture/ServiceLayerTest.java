@@ -30,21 +30,21 @@ class ServiceLayerTest {
   void frontEndsNeverUseThePipelineOrStartARun() {
     assertOnlyServicesCall(
         classes(
-            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|ManualPolicyRun|Migrator|SnapshotOperations|\\w*Agent|Watch|OnDemandMonitoring|Doctor|Tuner"));
+            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|TrashPurger|VolumeMigrator|SnapshotOperations|\\w*Agent|AgentMonitoring|OnDemandMonitoring|HealthChecker|StorageTuner"));
   }
 
   @Test
   void frontEndsNeverOpenAStore() {
     assertOnlyServicesCall(
         classes(
-            "\\w+Store|\\w+History|Database|AuditLog|Samples|AgentState|PolicyEditor|Configuration(File|Directory)"));
+            "\\w+Store|\\w+History|StateDatabase|AuditLog|AgentState|PolicyEditor|Configuration(File|Directory)"));
   }
 
   @Test
   void frontEndsNeverOpenASystem() {
     assertOnlyServicesCall(
         classes(
-                "SystemLocator|LocatedSystem|HostResolver|ManagedHost|PoolServerClient|Workspace|(Local|Service)Context")
+                "SystemLocator|LocatedSystem|HostResolver|ManagedHost|PoolServerClient|StateSession|(Local)?ServiceContext")
             .and(call -> !call.getName().equals("<init>")));
   }
 

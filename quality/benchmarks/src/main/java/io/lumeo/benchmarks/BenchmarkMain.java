@@ -41,12 +41,12 @@ public final class BenchmarkMain {
 
   private static final List<Chapter> CHAPTERS =
       List.of(
-          new Chapter("Over NBD, beside peers", List.of("peers")),
+          new Chapter("Over NBD, compared with peers", List.of("peers")),
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
-          new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster-volumes")),
-          new Chapter("Files, beside HDFS and MooseFS", List.of("cluster-files")),
-          new Chapter("Listing files, beside HDFS and MooseFS", List.of("cluster-listing")),
+          new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
+          new Chapter("Files, compared with HDFS and MooseFS", List.of("cluster-files")),
+          new Chapter("Listing files, compared with HDFS and MooseFS", List.of("cluster-listing")),
           new Chapter("Erasure coding", List.of("erasure")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),

@@ -46,7 +46,7 @@ record BenchmarkReport(LocalDate date, List<String> machine) {
 
   private static String text(Section section, String when) {
     var text = new StringBuilder(heading(section)).append('\n').append(when);
-    text.append("| what : beside | medians | figure | target | |\n");
+    text.append("| measurement : peer | medians | result | target | |\n");
     text.append("| --- | --- | --- | --- | --- |\n");
     section.figures().forEach(figure -> text.append(figure.row()).append('\n'));
     return text.toString();

@@ -195,9 +195,9 @@ class BucketBackupIT {
         .contains("v@monday")
         .doesNotContain("v@tuesday");
     assertThat(ok("bucket prune " + URL + " --yes")).contains("0 B freed");
-    assertThat(lumeo(back + " -n").stdout()).contains("would take");
-    assertThat(ok(back)).contains("v@monday is back");
-    assertThat(ok("bucket verify " + URL + " v@monday")).contains("is whole");
+    assertThat(lumeo(back + " -n").stdout()).contains("would restore");
+    assertThat(ok(back)).contains("v@monday restored");
+    assertThat(ok("bucket verify " + URL + " v@monday")).contains(" verified: ");
 
     assertThat(lumeo("bucket delete " + URL + " v@monday --now").expectExit(2).stderr())
         .contains("--yes");
@@ -205,7 +205,7 @@ class BucketBackupIT {
     assertThat(lumeo("bucket delete " + URL + " v@monday --now -n").stdout())
         .contains("would delete");
     assertThat(ok("bucket delete " + URL + " v@monday --now --yes")).contains("68.14 KiB freed");
-    assertThat(ok("bucket verify " + URL + " v@tuesday")).contains("is whole");
+    assertThat(ok("bucket verify " + URL + " v@tuesday")).contains(" verified: ");
     ok("bucket delete " + URL + " v@tuesday");
     ok("bucket delete " + URL + " v@tuesday --now --yes");
     assertThat(ok("bucket prune " + URL + " --yes")).contains("0 B freed");

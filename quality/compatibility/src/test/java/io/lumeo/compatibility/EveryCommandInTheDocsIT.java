@@ -37,7 +37,7 @@ public class EveryCommandInTheDocsIT {
   /// at night.
   public static final String UPGRADE = "cluster-upgrade.md";
 
-  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFileStoreIT]
+  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFilesIT]
   /// runs it at night.
   public static final String FILES = "cluster-files.md";
 

@@ -230,7 +230,7 @@ class FirstUseOfACheckoutIT {
     var log = only(".log", "aot-");
     assertThat(first.stderr())
         .endsWith(
-            "lumeo: no AOT cache could be made, so every start is slower; %s says why%n"
+            "lumeo: cannot create the AOT cache, so every start is slower; %s says why%n"
                 .formatted(log));
     assertThat(log).content().contains("Training");
     var second = lumeo().run("--version").expectSuccess();

@@ -381,7 +381,7 @@ class ScriptsIT {
   void aCheckRefusesWhatItDoesNotUnderstand() throws IOException {
     var script = devInARepository();
     assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
-        .contains("'nowhere' is no commit");
+        .contains("'nowhere' is not a commit");
     assertThat(run(script, javaHome(), "check", "--quick").expectExit(1).stderr())
         .contains("check takes --change [BASE], --nightly or nothing");
   }

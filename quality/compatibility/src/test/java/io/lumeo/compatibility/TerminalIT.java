@@ -59,7 +59,7 @@ class TerminalIT {
     assertThat(output)
         .containsPattern("\\rchecking \\[[# ]{30}\\] {1,3}\\d{1,3} %")
         .containsPattern("\\r\\u001b\\[K[^\\r]*clean: 1 devices, ")
-        .doesNotContainPattern("sound(?s).*checking");
+        .doesNotContainPattern("clean: (?s).*checking");
   }
 
   @Test

@@ -153,7 +153,7 @@ public final class HostFixture {
     others.put(
         "nowhere",
         ScriptedCommandRunner.answering(_ -> {
-          throw new HostCommandException.TimedOut("I/O timed out");
+          throw new HostCommandException.TimedOut("it does not answer");
         }));
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(

@@ -263,7 +263,7 @@ class LvmCommandsTest {
           3  | on local is a pool, not a volume       | volume resize vg/pool +1G
           3  | volume group other does not exist         | lvm group extend other /dev/sdc
           3  | thin pool vg does not exist               | pool extend vg --data 1G
-          4  | for itself                             | volume rename vg/home snapshot1
+          4  | LVM reserves                           | volume rename vg/home snapshot1
           4  | is reserved by Lumeo                   | volume set vg/data --add-tag lumeo.managed
           4  | was not created by Lumeo               | volume delete vg/data --yes
           12 | free                                   | volume create vg/v 1T

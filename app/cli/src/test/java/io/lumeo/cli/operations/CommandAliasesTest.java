@@ -58,7 +58,7 @@ class CommandAliasesTest {
     lumeo.ok("create b 4M");
     lumeo.fails(3, "volume typo does not exist", "rm a typo");
     lumeo.fails(2, "are on different systems", "rm a local:b");
-    lumeo.fails(3, "no volume -f", "rm -- -f");
+    lumeo.fails(3, "volume -f does not exist", "rm -- -f");
     assertThat(lumeo.ok("rm a b a"))
         .startsWith("volume 'a' moved to the trash, volume 'b' moved to the trash\n");
     assertThat(lumeo.ok("rm -f --now photos")).contains("'photos' deleted");
@@ -103,7 +103,7 @@ class CommandAliasesTest {
     assertThat(lumeo.ok("volume clone photos@latest try")).contains("a clone of 'tuesday'");
     assertThat(lumeo.ok("ls -a photos@latest")).hasLineCount(2).contains("photos@tuesday");
     lumeo.fails(15, "photos@tuesday is not currently exported", "volume export photos@latest");
-    lumeo.fails(2, "becomes what pool/tuesday is", "snapshot rollback photos@latest");
+    lumeo.fails(2, "will be rolled back to pool/tuesday", "snapshot rollback photos@latest");
     lumeo.fails(2, "tuesday will be permanently deleted", "rm --now photos@latest");
     for (var unasked :
         List.of(

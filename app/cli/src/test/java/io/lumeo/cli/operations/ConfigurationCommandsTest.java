@@ -103,7 +103,7 @@ class ConfigurationCommandsTest {
     assertThat(lumeo.json("config history")).isEqualTo(List.of());
     lumeo.fails(3, "the configuration history is empty", "config diff");
     lumeo.fails(3, "the configuration history is empty", "config rollback 1 --yes");
-    assertThat(lumeo.ok("config apply --dry-run")).startsWith("would put ");
+    assertThat(lumeo.ok("config apply --dry-run")).startsWith("would apply ");
     assertThat(directory.resolve("state")).doesNotExist();
     assertThat(lumeo.ok("config apply --reason first")).isEqualTo("version 1 is active\n");
     assertThat(lumeo.ok("config apply")).isEqualTo("version 1 is active\n");

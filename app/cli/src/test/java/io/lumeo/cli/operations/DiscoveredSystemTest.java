@@ -133,7 +133,7 @@ class DiscoveredSystemTest {
   private void followAdvice(String volume) throws IOException {
     Files.deleteIfExists(directory.resolve("lumeo.yaml"));
     var said = lumeo.run("policy", "add", volume, "--hourly").err();
-    configure(said.replaceFirst("(?s).*'(hosts: .*)' is enough.*", "$1"));
+    configure(said.replaceFirst("(?s).*'(hosts: .*)' and see .*", "$1"));
     assertThat(lumeo.ok("policy add %s --hourly --dry-run".formatted(volume))).contains("policy");
   }
 
@@ -159,7 +159,7 @@ class DiscoveredSystemTest {
     assertThat(lumeo.ok(add)).startsWith("would add policy");
 
     configure("hosts: [{name: mine, kind: rack}]");
-    lumeo.fails(3, "write mine: in place of rack:", add);
+    lumeo.fails(3, "use mine: instead of rack:", add);
   }
 
   @Test

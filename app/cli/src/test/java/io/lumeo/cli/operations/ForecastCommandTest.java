@@ -121,7 +121,7 @@ class ForecastCommandTest {
         .containsPattern("critical +90 % +2026-0\\d-\\d\\d +2026-0")
         .containsPattern("full +100 % +2026-04-\\d\\d +2026-04-1\\d +2026")
         .contains("No measurements yet.")
-        .containsPattern("Promised: volumes may grow to [0-9.]+ times the pool \\([0-9.]+ with")
+        .containsPattern("Provisioned: volumes may grow to [0-9.]+ times the pool \\([0-9.]+ with")
         .doesNotContain("First to fill on");
     var data = (Map<?, ?>) ((List<?>) lumeo.json("forecast vg/pool")).getFirst();
     assertThat(((Map<?, ?>) data.get("forecast")).get("target")).isEqualTo("data");
@@ -150,12 +150,12 @@ class ForecastCommandTest {
   @Test
   void whatHasToBeBoughtIsSaidForSoManyMonths() throws IOException {
     assertThat(lumeo.ok("forecast --months 6"))
-        .containsPattern("HOST +GROUP +HAS +NEEDS +MISSING +NOT FORESEEN")
+        .containsPattern("HOST +GROUP +HAS +NEEDS +MISSING +NO FORECAST")
         .containsPattern("here +vg ");
     var soon = needs("forecast vg --months 1");
     var later = needs("forecast vg --months 12");
     assertThat(later - soon).isBetween(3500L * MIB, 5500L * MIB);
-    lumeo.fails(2, "write 1 to 24", "forecast --months 25");
+    lumeo.fails(2, "expected 1 to 24", "forecast --months 25");
     lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x --months 3");
   }
 
@@ -166,7 +166,7 @@ class ForecastCommandTest {
   /// Its writes grow by 30 a second every day, and 1,000 are possible.
   @Test
   void theLoadOfAVolumeIsComparedWithWhatItsKindCouldDo() throws IOException {
-    lumeo.fails(3, "takes 'lumeo tune layout' once on the host", "forecast --load");
+    lumeo.fails(3, "run 'lumeo tune layout' once on the host", "forecast --load");
     var writes = new SeriesKey("here", uuid("volumes", "home"), SeriesMetric.WRITE_IOPS);
     var polls = new ArrayList<MetricsPoll>();
     for (var quarter = 20 * 96; quarter > 0; quarter--) {

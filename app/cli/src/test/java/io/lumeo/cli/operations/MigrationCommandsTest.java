@@ -211,7 +211,7 @@ class MigrationCommandsTest {
 
   @Test
   void whatCouldNotEndIsNotBegun() {
-    lumeo.fails(3, "write ./elsewhere for a directory", "migration start old:photos elsewhere");
+    lumeo.fails(3, "use ./elsewhere for a directory", "migration start old:photos elsewhere");
     lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(directory));
     assertThat(directory.resolve("elsewhere")).doesNotExist();
     lumeo.fails(4, "already in that pool", "migration start old:photos old");
@@ -227,7 +227,7 @@ class MigrationCommandsTest {
   @Test
   void cancellingAsksAndLeavesOnlyTheVolume() {
     stepwise("migration start old:photos new");
-    lumeo.fails(4, "moves to new:photos already", "migration start old:photos here");
+    lumeo.fails(4, "already being migrated to new:photos", "migration start old:photos here");
     assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");
     var id = lumeo.ok("migration list").replaceAll("(?s).*(move-\\S+).*", "$1");
     lumeo.fails(4, "is a migration", "policy remove %s --yes".formatted(id));

@@ -201,7 +201,7 @@ class NativePoolOperationsTest {
     Files.createDirectory(directory.resolve("audit.jsonl"));
 
     assertThat(lumeo.run("volume", "delete", "scratch", "--yes", "--dir", pool.toString()).err())
-        .contains("nothing was changed because the audit log cannot be written");
+        .contains("rejected because it cannot be audited");
     assertThat(lumeo.ok("volume list --dir " + pool)).contains("scratch");
   }
 
@@ -251,7 +251,7 @@ class NativePoolOperationsTest {
   void aPolicyMakesItsSnapshotAndRetentionSaysWhyItStays() throws IOException {
     write(0, 4, 7);
     assertThat(lumeo.ok("policy run nightly --dry-run"))
-        .containsPattern("images +pool/web +would +would ");
+        .containsPattern("images +pool/web +dry-run +would ");
     assertThat(snapshots()).isEmpty();
 
     assertThat(lumeo.ok("policy run nightly")).containsPattern("images +pool/web +done ");

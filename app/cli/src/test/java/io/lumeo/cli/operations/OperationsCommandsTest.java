@@ -169,7 +169,7 @@ class OperationsCommandsTest {
   @Test
   void aPolicyIsRunAsTheAgentWould() throws IOException {
     var dry = lumeo.ok("policy run homes --dry-run");
-    assertThat(dry).containsPattern("here +vg/home +would +would ");
+    assertThat(dry).containsPattern("here +vg/home +dry-run +would ");
     assertThat(host.find("home-homes-20260301T120000Z")).isEmpty();
 
     host.thin("home-homes-x", "pool", 100)
@@ -359,7 +359,7 @@ class OperationsCommandsTest {
         .of("home");
     lumeo.fails(3, "has no leftover snapshots", "snapshot prune other --yes");
     assertThat(lumeo.ok("snapshot prune --yes")).doesNotContain("home-old");
-    assertThat(lumeo.ok("snapshot prune gone --dry-run")).containsPattern("home-old +would ");
+    assertThat(lumeo.ok("snapshot prune gone --dry-run")).containsPattern("home-old +dry-run ");
     assertThat(lumeo.ok("snapshot prune gone --yes")).containsPattern("home-old +done ");
     assertThat(lumeo.ok("trash list")).contains("home-old");
   }
@@ -393,7 +393,7 @@ class OperationsCommandsTest {
         .containsPattern("here +vg/pool data +grow +")
         .containsPattern("here +vg/pool metadata +nothing +");
     assertThat(lumeo.ok("grow run")).containsPattern("here +vg/pool data +done +");
-    assertThat(lumeo.ok("policy run homes --dry-run")).containsPattern("here +vg/home +would +");
+    assertThat(lumeo.ok("policy run homes --dry-run")).containsPattern("here +vg/home +dry-run +");
   }
 
   /// As if the pool had been filling by 20 MiB a minute, which leaves it 20 minutes.
@@ -421,7 +421,7 @@ class OperationsCommandsTest {
 
   @Test
   void trimsSayWhatTheyGaveBack() throws IOException {
-    assertThat(lumeo.ok("trim --dry-run")).containsPattern("here +vg/mail +would +");
+    assertThat(lumeo.ok("trim --dry-run")).containsPattern("here +vg/mail +dry-run +");
     host.fill("mail", "50.00");
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains("fstrim")) {
@@ -453,7 +453,7 @@ class OperationsCommandsTest {
     lumeo.fails(2, "add --file", "snapshot restore vg/home-snap --to ./directory");
     lumeo.fails(2, "use --yes", "snapshot restore vg/home-snap --in-place");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --dry-run"))
-        .containsPattern("here +vg/home@home-snap +would +");
+        .containsPattern("here +vg/home@home-snap +dry-run +");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --to again")).contains("done");
     assertThat(host.find("again")).isPresent();
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --keep --yes")).contains("done");
@@ -534,7 +534,7 @@ class OperationsCommandsTest {
     lumeo.fails(2, "TARGET", copy);
     lumeo.fails(3, "use ./backup for a directory, or backup: for an SSH host", copy + " backup");
     lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
-    lumeo.fails(4, "is in that pool itself", copy + " here");
+    lumeo.fails(4, "is already in that pool", copy + " here");
     lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");
     lumeo.fails(2, "sshfs db1:/srv/backup remote && ", copy + " db1:/srv/backup");
     lumeo.fails(3, "mount its disk", copy + " " + directory.resolve("unmounted/backup"));
@@ -632,7 +632,7 @@ class OperationsCommandsTest {
     lumeo.ok("alerts silence --for 2h --on here --rule pool-data-full --reason x");
     lumeo.fails(
         3,
-        "those there are: host: 'here'; host: 'here', rule: 'pool-data-full'",
+        "existing silences: host: 'here'; host: 'here', rule: 'pool-data-full'",
         "alerts unsilence --rule pool-data-full");
     assertThat(lumeo.ok("alerts unsilence --on here --dry-run"))
         .isEqualTo("would end 2 silences\n");
@@ -658,7 +658,7 @@ class OperationsCommandsTest {
   void whoHasNoConfigurationIsToldHowToBeginOne() throws IOException {
     var first = directory.resolve("first.yaml");
     var enough = "hosts: [{name: here, kind: lvm}]";
-    lumeo.fails(3, "'%s' is enough".formatted(enough), "config check --config " + first);
+    lumeo.fails(3, "'%s' and see".formatted(enough), "config check --config " + first);
     Files.writeString(first, enough);
     assertThat(lumeo.ok("config check --config " + first)).contains("is valid");
   }

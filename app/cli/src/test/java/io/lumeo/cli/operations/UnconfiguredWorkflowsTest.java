@@ -157,7 +157,7 @@ class UnconfiguredWorkflowsTest {
 
   @Test
   void pruningWithoutAPolicySaysWhatToDo() {
-    lumeo.fails(3, "make one with 'lumeo policy add'", "snapshot prune --yes");
+    lumeo.fails(3, "create one with 'lumeo policy add'", "snapshot prune --yes");
   }
 
   @Test

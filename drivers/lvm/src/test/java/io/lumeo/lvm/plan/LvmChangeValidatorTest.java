@@ -94,7 +94,7 @@ class LvmChangeValidatorTest {
     guard(
         "nothingIsEncryptedWithAKeyThatIsNotThere",
         NotFound.class,
-        "is missing or empty" + KEY,
+        KEY + " on simulated is missing or empty",
         h -> {
           h.missingKeys.add(KEY);
           return encrypted(40 * MIB, KEY);
@@ -224,7 +224,7 @@ class LvmChangeValidatorTest {
     guard(
         "aDeviceWithSomethingOnItIsNotAdded",
         Refused.class,
-        "contains a ext4",
+        "contains a signature: ext4",
         h -> {
           var lv = h.thick("a", 1).with("ext4", "");
           return new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("/dev/vg/" + lv.name));

@@ -849,7 +849,7 @@ class LvmPlansTest {
 
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Refused.class)
-        .hasMessageContaining("nothing undoes 'extend vg/data to 80 MiB'; finish it");
+        .hasMessageContaining("'extend vg/data to 80 MiB' is irreversible; finish the plan");
     assertThat(system.resume(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Refused.class)

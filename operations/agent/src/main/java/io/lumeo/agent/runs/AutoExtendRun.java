@@ -82,6 +82,7 @@ public final class AutoExtendRun {
   ///
   /// @param inventory with the latest usage
   /// @throws IOException if something cannot be recorded; it is not done then
+  /// @throws InterruptedException if the thread is interrupted
   public RunReport run(Inventory inventory) throws IOException, InterruptedException {
     report = new RunReport();
     now = context.now();

@@ -23,6 +23,7 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
   /// @param inventory of the host, just read
   /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
+  /// @throws InterruptedException if the thread is interrupted
   public static ManualPolicyRun run(RunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {

@@ -32,6 +32,7 @@ public final class ScheduledMaintenance {
   /// @return when the next is due
   /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded
+  /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
       throws StorageSystemException, IOException, InterruptedException {
     endInterrupted();

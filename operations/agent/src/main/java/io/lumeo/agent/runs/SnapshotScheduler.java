@@ -52,6 +52,7 @@ public final class SnapshotScheduler {
   /// @return when the next is due
   /// @throws StorageSystemException if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
+  /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies)
       throws StorageSystemException, IOException, InterruptedException {
     var seen = context.system().basicInventory();

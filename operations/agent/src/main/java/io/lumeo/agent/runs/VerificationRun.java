@@ -111,6 +111,7 @@ public final class VerificationRun {
   ///
   /// @param actor who wants it
   /// @throws IOException if it cannot be recorded
+  /// @throws InterruptedException if the thread is interrupted
   public ActionResult verify(
       String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {

@@ -423,7 +423,7 @@ class ChangeServiceTest {
     var crashing = failingToApply(InjectedFault.HANGS);
     attempt(crashing, snapshot("one"));
 
-    var unwilling = failingTo("finish", system);
+    var unwilling = failingTo("resume", system);
     assertThat(recovery(unwilling).recover()).isFalse();
     assertThat(place.problems().of("host"))
         .singleElement()
@@ -492,7 +492,7 @@ class ChangeServiceTest {
     var plan = begun.take();
     var looking =
         instead(
-            "unfinished",
+            "unfinishedPlans",
             _ -> {
               seen.countDown();
               working.join();

@@ -329,7 +329,7 @@ class AutoExtendRunTest {
     var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
     assertThat(growth.isWaiting()).as("for room").isTrue();
     assertThat(place.problems().of("host").getFirst().detail())
-        .contains("are needed; cannot use spare /dev/used: /dev/used holds something; add a")
+        .contains("; cannot use spare /dev/used: /dev/used holds something; add a")
         .doesNotContain("/dev/spare");
   }
 

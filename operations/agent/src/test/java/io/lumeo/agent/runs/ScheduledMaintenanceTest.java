@@ -343,7 +343,7 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     stopping = true;
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("was interrupted and has no result");
+    assertThat(lastVerification().detail()).contains("was interrupted; run it again");
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
 
     stopping = false;

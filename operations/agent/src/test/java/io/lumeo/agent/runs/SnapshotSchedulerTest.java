@@ -930,7 +930,7 @@ class SnapshotSchedulerTest {
       system.write(home, GIB);
     }
     assertThat(((SnapshotDecision.Refused) choice("kind: auto", "home", "")).reason())
-        .contains("over 70 %, where LVM extends it");
+        .contains("above the 70 % auto-extend threshold");
   }
 
   private SnapshotDecision refusal(String kind, String volume, String arguments) throws Exception {

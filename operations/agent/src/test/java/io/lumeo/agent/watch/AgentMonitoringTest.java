@@ -399,7 +399,7 @@ class AgentMonitoringTest {
       assertThat(station.notifications())
           .singleElement()
           .asString()
-          .contains("LVM's next extension of thin pool vg0/thin on db1 passes the limits")
+          .contains("LVM's next extension of thin pool vg0/thin on db1 will exceed the limits")
           .contains("explain-growth db1")
           .doesNotContain("dmeventd");
       station.problems.clear("db1", ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
@@ -754,7 +754,7 @@ class AgentMonitoringTest {
       }
       assertThat(failures(station).getFirst().entry().reason())
           .contains("was not delivered to team; giving up after attempt 12")
-          .contains("/usr/bin/tell ended with 3: the phone is dead");
+          .contains("/usr/bin/tell exited with status 3: the phone is dead");
       assertThat(station.test("team").result()).isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
 
       station.programEnds = 0;

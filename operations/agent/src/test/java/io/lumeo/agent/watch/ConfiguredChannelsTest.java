@@ -106,7 +106,7 @@ class ConfiguredChannelsTest {
     programs = ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("exited with status 4: busy");
     programs = ScriptedCommandRunner.answering(ConfiguredChannelsTest::hang);
-    assertThat(test(configuration).reason()).contains("could not be run: it hangs");
+    assertThat(test(configuration).reason()).contains("cannot run /bin/page: it hangs");
     programs =
         ScriptedCommandRunner.answering(command -> {
           throw new InterruptedException("stop");

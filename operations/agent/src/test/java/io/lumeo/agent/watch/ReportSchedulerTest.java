@@ -294,7 +294,7 @@ class ReportSchedulerTest {
       assertThat(MarkdownReport.render(report))
           .contains("Snapshots of p")
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
-          .containsPattern("a-3 \\| goes next \\| day .* is past the 2 daily");
+          .containsPattern("a-3 \\| to be deleted \\| day .* is past the 2 daily");
       assertThat(HtmlReport.render(report))
           .contains("to be deleted", "is past the 2 daily that are kept");
     }

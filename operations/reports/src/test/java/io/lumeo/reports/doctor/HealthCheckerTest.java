@@ -258,7 +258,7 @@ class HealthCheckerTest {
             WARNING,
             "vg/pool",
             host -> host.poolData(0.75),
-            "over 70 %",
+            "above the 70 %",
             "extend-pool-data vg/pool 48G"),
         row(
             ProblemCode.SNAPSHOTS_REFUSED,

@@ -114,6 +114,7 @@ public record InventoryService(LocalServiceContext context) {
   /// How a client or a virtual machine reaches a volume.
   ///
   /// @throws StorageSystemException.Unreachable if none can now
+  /// @throws IOException if the configuration or the state database cannot be accessed
   public VolumeExport export(StorageAddress address) throws StorageSystemException, IOException {
     return read(
         address,

@@ -18,6 +18,8 @@ public record DaemonService(LocalServiceContext context) {
   ///
   /// @param started receives the configuration file before the agent starts
   /// @throws StorageException.Busy if another agent has the state
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public void runAgent(MonitoringListener.Factory monitoring, Consumer<Path> started)
       throws IOException, InterruptedException {
     var environment = context.environment();

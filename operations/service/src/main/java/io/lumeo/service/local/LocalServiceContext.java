@@ -223,6 +223,8 @@ public record LocalServiceContext(
   ///
   /// @param typed [StorageAddress#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
+  /// @throws StorageSystemException if the storage system cannot be reached or rejects the request
+  /// @throws IOException if the configuration or the state database cannot be accessed
   public HostInConfiguration findConfiguredHost(String typed)
       throws StorageSystemException, IOException {
     var system = typed.replaceFirst("(?<=.):$", "");

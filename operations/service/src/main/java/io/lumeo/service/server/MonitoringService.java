@@ -89,6 +89,9 @@ public record MonitoringService(ManagedSystems managed) {
   /// Applies a remedy of an alert.
   ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
+  /// @throws StorageSystemException if the storage system cannot be reached or rejects the request
+  /// @throws IOException if the configuration or the state database cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public AppliedRemedy applyRemedy(ServerServiceContext context, Alert alert, String id)
       throws StorageSystemException, IOException, InterruptedException {
     var remedy =

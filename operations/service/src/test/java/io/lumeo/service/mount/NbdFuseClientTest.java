@@ -66,7 +66,7 @@ class NbdFuseClientTest {
   void whyItEndedIsTold() {
     assertThatThrownBy(() -> start("echo 'no /dev/fuse' >&2; exit 1"))
         .isInstanceOf(IOException.class)
-        .hasMessage("nbdfuse ended: no /dev/fuse");
+        .hasMessage("nbdfuse exited: no /dev/fuse");
 
     assertThat(directories)
         .hasSize(1)

@@ -128,7 +128,7 @@ class ClusterProcessesIT {
           .contains("is in use");
 
       ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
-      up.await(() -> up.output().contains("gateway-1 is started again"));
+      up.await(() -> up.output().contains("gateway-1 restarted"));
 
       assertThat(up.output())
           .contains("gateway-1 was killed by signal 9", "nbd.sock now points to gateway-2");

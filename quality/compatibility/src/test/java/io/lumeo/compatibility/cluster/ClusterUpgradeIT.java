@@ -102,7 +102,7 @@ class ClusterUpgradeIT {
   }
 
   private void scrubAndStop(ExternalTool.Background up) {
-    assertThat(up.output()).doesNotContain("has failed", "was killed");
+    assertThat(up.output()).doesNotContain("failed (see", "was killed");
     lumeo("cluster", "scrub").expectSuccess();
     ExternalTool.named("kill").run(up.pid()).expectSuccess();
     assertThat(up.awaitEnd()).isZero();

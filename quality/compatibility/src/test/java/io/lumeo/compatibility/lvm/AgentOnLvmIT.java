@@ -378,7 +378,7 @@ class AgentOnLvmIT {
     guest.shell("fallocate -l 30M /mnt/data/more");
     assertThat(alerts.await("ExtensionFailed", "files/data on").meaning())
         .containsPattern("add a device of at least \\d+ MiB to the volume group")
-        .contains("spare-used: " + guest.rig.disk(3) + " holds a ext4");
+        .contains("spare-used: " + guest.rig.disk(3) + " contains a signature: ext4");
     assertThat(guest.output("vgs --noheadings --units m --nosuffix -o vg_free files"))
         .as("the reserve")
         .isEqualTo("20.00");

@@ -35,7 +35,7 @@ class LvmPoolsIT {
       guest.shell("mkfs.ext4 -q %s", guest.rig.disk(2));
       assertThatThrownBy(() -> guest.apply(devices))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining(guest.rig.disk(2) + " holds a ext4");
+          .hasMessageContaining(guest.rig.disk(2) + " contains a signature: ext4");
       guest.shell(
           """
           wipefs -q -a %s

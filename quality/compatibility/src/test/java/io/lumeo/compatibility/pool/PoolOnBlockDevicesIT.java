@@ -65,7 +65,7 @@ class PoolOnBlockDevicesIT {
   @Test
   void itIsMadeServedSnapshottedGrownAndCleanInTheEnd() throws IOException {
     assertThat(lumeo("pool", "create").expectSuccess().stdout())
-        .contains("pool of 64 MiB in blocks of 64 KiB made");
+        .contains("pool of 64 MiB with 64 KiB blocks created");
     ThinTools.expectClean(metadata.device());
     var first = DeviceContents.random(new Random(1), 40 * MIB);
     var second = DeviceContents.random(new Random(2), 40 * MIB);

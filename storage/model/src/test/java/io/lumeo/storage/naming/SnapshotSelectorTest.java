@@ -109,7 +109,7 @@ class SnapshotSelectorTest {
   @Test
   void explainsFailedSelections() {
     assertThatThrownBy(() -> among(PHOTOS).select("photos@latest"))
-        .hasMessageContaining("has no snapshot; take one");
+        .hasMessageContaining("has no snapshot; create one");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-03-08"))
         .hasMessageEndingWith("its oldest is db1:vg0/photos@monday, from 2026-03-09");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-13-01"))

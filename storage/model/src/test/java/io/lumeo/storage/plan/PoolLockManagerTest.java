@@ -45,7 +45,7 @@ class PoolLockManagerTest {
     var locks = new PoolLockManager(obstacle);
     assertThatThrownBy(() -> locks.tryAcquire("u", "pool p"))
         .isInstanceOf(StorageSystemException.CommandFailed.class)
-        .hasMessageStartingWith("cannot lock pool p by " + obstacle.resolve("u.lock"));
+        .hasMessageStartingWith("cannot lock pool p using " + obstacle.resolve("u.lock"));
     Files.delete(obstacle);
     var another =
         new FutureTask<>(() -> {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cli")
 @Tag("service")
 @Tag("files")
-class ClusterFileStoreIT {
+class ClusterFilesIT {
   @Test
   void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.FILES));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /// if the upgrade is never finished. Those of files have their upgrades in [FilesTest].
 ///
 /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
-class SimulatedUpgradeModelTest {
+class UpgradeModelTest {
   @Test
   void volumesKeepTheirPromisesWhileVersionsAreMixed() throws IOException {
     var one = Long.getLong("seed");

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Simulates a power failure right after a reply; everything acknowledged as durable must survive.
 /// The export is a thin pool on two crashing disks.
-class PowerCutExceptionTest {
+class PowerCutTest {
   private static final int SIZE = 4 << 20;
   private static final int BLOCK = 64 << 10;
   private static final int CRASHES = 40;

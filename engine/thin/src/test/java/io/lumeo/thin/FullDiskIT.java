@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a pool on a full file system: allocations fail cleanly, and everything resumes once space
 /// is freed. The file system is a tmpfs of 1 MiB, which only root can mount.
-class DiskFullAuditorIT {
+class FullDiskIT {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// nothing left behind. Needs root.
 @Tag("cli")
 @Tag("service")
-class DiskFullAuditorIT {
+class FullDiskIT {
   private static final int MIB = 1 << 20;
   private static final int OUT_OF_SPACE = 12;
 
