@@ -20,7 +20,7 @@ module io.lumeo.agent {
 
   exports io.lumeo.agent;
   exports io.lumeo.agent.runs;
-  exports io.lumeo.agent.watch;
+  exports io.lumeo.agent.monitoring;
   exports io.lumeo.agent.change;
   exports io.lumeo.agent.process;
   exports io.lumeo.agent.forecast;

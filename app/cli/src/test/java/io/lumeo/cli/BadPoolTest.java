@@ -194,8 +194,7 @@ class BadPoolTest {
   @Test
   void tooSmallMakesNoPool(@TempDir Path other) {
     var there = new CommandLineFixture(other);
-    assertRefused(
-        2, "is smaller than one block", there.run("pool", "create", "--data-size", "1K"));
+    assertRefused(2, "is smaller than one block", there.run("pool", "create", "--data-size", "1K"));
     assertRefused(
         2, "metadata", there.run("pool", "create", "--data-size", "64M", "--meta-size", "4K"));
     assertThat(other).isEmptyDirectory();

@@ -485,10 +485,7 @@ class CommandsTest {
     assertThat(scratch).isEmptyDirectory();
 
     fails(11, "already", lumeo.run("pool", "create", "-n"));
-    fails(
-        2,
-        "is smaller than one block",
-        empty.run("pool", "create", "--data-size", "1K", "-n"));
+    fails(2, "is smaller than one block", empty.run("pool", "create", "--data-size", "1K", "-n"));
     fails(
         2,
         "exceeds the auto-extend maximum of 1 MiB",

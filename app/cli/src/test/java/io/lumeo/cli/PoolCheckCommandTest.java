@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;

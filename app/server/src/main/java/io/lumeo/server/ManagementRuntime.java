@@ -9,7 +9,7 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.configuration.Configuration;

@@ -6,7 +6,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;

@@ -37,8 +37,8 @@ public class EveryCommandInTheDocsIT {
   /// at night.
   public static final String UPGRADE = "cluster-upgrade.md";
 
-  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFilesIT]
-  /// runs it at night.
+  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFilesIT] runs it
+  /// at night.
   public static final String FILES = "cluster-files.md";
 
   /// One more cluster: [io.lumeo.compatibility.cluster.ClusterErasureIT] runs it at night.

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;

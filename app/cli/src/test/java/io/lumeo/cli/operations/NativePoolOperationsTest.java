@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.agent.watch.AgentMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.cli.lvm.HostFixture;

@@ -6,7 +6,7 @@ import io.lumeo.agent.Agent;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringTask;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;

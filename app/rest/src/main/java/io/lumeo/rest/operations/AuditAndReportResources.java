@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.watch.GeneratedReport;
+import io.lumeo.agent.monitoring.GeneratedReport;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;

@@ -46,13 +46,13 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
       throw new StorageSystemException.Refused(
           "could not %s: %s".formatted(builder.description(), effect.refusal()));
     }
-    if (effect.settledBytes() > 0) {
+    if (effect.eventualBytes() > 0) {
       builder.expect(
           "uses %s of cluster space, including all replicas",
-          HumanFormat.bytes(effect.settledBytes()));
-    } else if (effect.settledBytes() < 0) {
+          HumanFormat.bytes(effect.eventualBytes()));
+    } else if (effect.eventualBytes() < 0) {
       builder.expect(
-          "frees %s of cluster space at the next scan", HumanFormat.bytes(-effect.settledBytes()));
+          "frees %s of cluster space at the next scan", HumanFormat.bytes(-effect.eventualBytes()));
     }
     if (effect.firstWriteBytes() > 0) {
       builder.note(

@@ -57,7 +57,7 @@ final class SpaceExplanationMapper {
     return new SpaceUsageExplanation.ActionEffect(
         action,
         effect.immediateBytes(),
-        effect.settledBytes(),
+        effect.eventualBytes(),
         effect.firstWriteBytes(),
         effect.refusal());
   }

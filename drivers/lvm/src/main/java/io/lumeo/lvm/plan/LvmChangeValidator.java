@@ -140,7 +140,8 @@ public final class LvmChangeValidator {
       throw new Refused(
           "%s contains %s; if its data is not needed, erase it with wipefs -a"
               .formatted(
-                  path, content.ambivalent() ? "multiple signatures" : "a signature: " + content.type()));
+                  path,
+                  content.ambivalent() ? "multiple signatures" : "a signature: " + content.type()));
     }
     if (content.mounted()) {
       throw new Refused("%s is mounted; unmount it first".formatted(path));

@@ -2,9 +2,9 @@ package io.lumeo.agent.forecast;
 
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.PeriodicJob;
-import io.lumeo.agent.watch.HostMonitorRegistry;
-import io.lumeo.agent.watch.HostStatus;
-import io.lumeo.agent.watch.IntervalJob;
+import io.lumeo.agent.monitoring.HostMonitorRegistry;
+import io.lumeo.agent.monitoring.HostStatus;
+import io.lumeo.agent.monitoring.IntervalJob;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;

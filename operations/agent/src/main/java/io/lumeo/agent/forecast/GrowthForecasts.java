@@ -1,7 +1,7 @@
 package io.lumeo.agent.forecast;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.watch.HostStatus;
+import io.lumeo.agent.monitoring.HostStatus;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;

@@ -1,6 +1,6 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.agent.watch.GrowthReportBuilder;
+import io.lumeo.agent.monitoring.GrowthReportBuilder;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.ExhaustionForecast;

@@ -2,9 +2,9 @@ package io.lumeo.agent.forecast;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.watch.ConfigurationFixtures;
-import io.lumeo.agent.watch.HostFixture;
-import io.lumeo.agent.watch.HostMonitorRegistry;
+import io.lumeo.agent.monitoring.ConfigurationFixtures;
+import io.lumeo.agent.monitoring.HostFixture;
+import io.lumeo.agent.monitoring.HostMonitorRegistry;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.ExclusiveSizeCache;
-import io.lumeo.agent.watch.ConfigurationFixtures;
-import io.lumeo.agent.watch.HostFixture;
-import io.lumeo.agent.watch.HostMonitorRegistry;
-import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.agent.watch.SnapshotSpaceJob;
+import io.lumeo.agent.monitoring.ConfigurationFixtures;
+import io.lumeo.agent.monitoring.HostFixture;
+import io.lumeo.agent.monitoring.HostMonitorRegistry;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.SnapshotSpaceJob;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;

@@ -2,7 +2,7 @@ package io.lumeo.service.change;
 
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.agent.monitoring.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.MountGuard;

@@ -13,7 +13,7 @@ import io.lumeo.agent.SecretRegistry;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.PendingChange;
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;

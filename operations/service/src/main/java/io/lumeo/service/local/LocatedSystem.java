@@ -2,7 +2,7 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.DisplayStatus;
 import io.lumeo.alerts.HealthOverview;

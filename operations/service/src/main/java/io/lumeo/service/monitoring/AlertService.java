@@ -1,6 +1,6 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.channel.DeliveryAttempt;
 import io.lumeo.block.StorageException;

@@ -1,8 +1,8 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.runs.AutoExtendCandidate;
-import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;

@@ -2,7 +2,7 @@ package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.forecast.UsageForecast;
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.OverProvisioning;
 import io.lumeo.forecasts.SeriesForecast;

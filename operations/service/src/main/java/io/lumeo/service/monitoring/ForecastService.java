@@ -3,7 +3,7 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
-import io.lumeo.agent.watch.IoDemand;
+import io.lumeo.agent.monitoring.IoDemand;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;

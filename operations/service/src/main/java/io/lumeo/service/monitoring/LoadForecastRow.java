@@ -1,6 +1,6 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.watch.IoDemand;
+import io.lumeo.agent.monitoring.IoDemand;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

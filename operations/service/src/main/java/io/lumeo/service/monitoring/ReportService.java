@@ -1,6 +1,6 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Glob;

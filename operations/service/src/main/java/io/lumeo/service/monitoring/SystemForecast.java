@@ -3,7 +3,7 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.UsageForecast;
-import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;

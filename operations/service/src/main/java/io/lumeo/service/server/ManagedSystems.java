@@ -2,7 +2,7 @@ package io.lumeo.service.server;
 
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;

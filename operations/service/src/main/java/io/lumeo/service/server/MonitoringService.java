@@ -1,7 +1,7 @@
 package io.lumeo.service.server;
 
 import io.lumeo.agent.forecast.ForecastView;
-import io.lumeo.agent.watch.GeneratedReport;
+import io.lumeo.agent.monitoring.GeneratedReport;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertFix;

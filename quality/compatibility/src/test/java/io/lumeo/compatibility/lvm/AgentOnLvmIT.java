@@ -4,7 +4,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Durations.ONE_SECOND;
 
-import io.lumeo.agent.watch.AgentMonitoring;
+import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.compatibility.AcceleratedClock;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.compatibility.RecordingWebhook;

@@ -137,7 +137,9 @@ class CommonLvmLayoutsIT {
 
     type("echo 'LABEL=data /srv ext4 defaults' >/run/fstab");
     assertThat(type("lumeo snapshot create vg/data new --store 4M --dry-run"))
-        .contains("LABEL=data in /etc/fstab will also match the snapshot", "replace it with /dev/vg/data");
+        .contains(
+            "LABEL=data in /etc/fstab will also match the snapshot",
+            "replace it with /dev/vg/data");
     assertThat(doctor()).contains("ambiguous-at-boot");
   }
 

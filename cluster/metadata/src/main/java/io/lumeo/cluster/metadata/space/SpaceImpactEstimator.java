@@ -82,13 +82,13 @@ public final class SpaceImpactEstimator {
       @Nullable String refusal)
       throws ClusterException {
     long allocatedBytes = allocatedBytes();
-    long settledBytes = tables.accounting.projectedBytes;
+    long eventualBytes = tables.accounting.projectedBytes;
     var transaction = new VolumeTransaction(tables);
     try {
       new VolumeChangeHandler(tables, transaction, Instant.EPOCH, validationMode).apply(change);
       return new VolumeSpaceBreakdown.SpaceEffect(
           allocatedBytes() - allocatedBytes,
-          tables.accounting.projectedBytes - settledBytes + inheritedBytes(transaction.released()),
+          tables.accounting.projectedBytes - eventualBytes + inheritedBytes(transaction.released()),
           firstWriteBytes(transaction.newlyShared()),
           refusal);
     } finally {

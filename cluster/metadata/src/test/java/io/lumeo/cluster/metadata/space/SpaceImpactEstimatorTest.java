@@ -88,12 +88,12 @@ class SpaceImpactEstimatorTest {
             new VolumeSpaceBreakdown.ExtentGroup(false, true, 2, 2, 0, 2 * EXTENT)),
         snapshot.parts());
     assertEquals(new VolumeSpaceBreakdown.SpaceEffect(0, -2 * BLOCK, 0, null), snapshot.deletion());
-    assertEquals(EXTENT - 2 * BLOCK, snapshot.thickClone().settledBytes());
-    assertEquals(0, snapshot.thinClone().settledBytes());
+    assertEquals(EXTENT - 2 * BLOCK, snapshot.thickClone().eventualBytes());
+    assertEquals(0, snapshot.thinClone().eventualBytes());
 
     var volume = cluster.state.explain("v");
     assertNull(volume.snapshot().refusal(), "the leader would drain it");
-    assertEquals(-3 * EXTENT, volume.deletion().settledBytes());
+    assertEquals(-3 * EXTENT, volume.deletion().eventualBytes());
     assertTrue(String.valueOf(volume.deletion().refusal()).contains("in use"));
     assertEquals(
         new VolumeSpaceBreakdown.DiskLossImpact("d1", "a", 1, 1, 3000 * EXTENT, false),
@@ -137,7 +137,7 @@ class SpaceImpactEstimatorTest {
     cluster.converge();
     long settled = cluster.allocatedBytes() - before;
     assertTrue(
-        exact ? settled == estimate.settledBytes() : settled <= estimate.settledBytes(),
+        exact ? settled == estimate.eventualBytes() : settled <= estimate.eventualBytes(),
         change + ": " + estimate + ", then " + settled);
   }
 }

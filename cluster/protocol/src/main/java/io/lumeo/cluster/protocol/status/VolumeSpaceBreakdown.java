@@ -24,11 +24,11 @@ public record VolumeSpaceBreakdown(
 
   /// The change in the cluster's allocated bytes that an operation would cause.
   ///
-  /// @param settledBytes the total change after the next scan and datanode reports
+  /// @param eventualBytes the total change after the next scan and datanode reports
   /// @param firstWriteBytes the additional change once every newly shared extent has been written
   /// @param refusal the reason why the operation would be rejected, or null
   public record SpaceEffect(
-      long immediateBytes, long settledBytes, long firstWriteBytes, @Nullable String refusal) {}
+      long immediateBytes, long eventualBytes, long firstWriteBytes, @Nullable String refusal) {}
 
   /// The impact of losing a disk.
   ///

@@ -1,0 +1,29 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.forecasts.DiskCounters;
+import io.lumeo.storage.StorageSystemException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/// Reads the kernel's I/O counters of each volume.
+@FunctionalInterface
+public interface DiskCounterSource {
+
+  /// The counters of the volumes and pools that are active, by uuid; of a system without block
+  /// devices of the kernel, none.
+  ///
+  /// @param inventoryAt when what is known of the host was read: a later one may mean other devices
+  /// @throws StorageSystemException if the host does not say
+  Map<String, DiskCounters> read(ManagedHost host, Instant inventoryAt)
+      throws StorageSystemException;
+
+  /// The commands that reading them runs on the host.
+  ///
+  /// @param isFullInventory whether the host was read again since
+  default List<HostCommand> commands(ManagedHost host, boolean isFullInventory) {
+    return List.of();
+  }
+}

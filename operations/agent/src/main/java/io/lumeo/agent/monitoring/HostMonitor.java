@@ -1,0 +1,194 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.forecasts.CapacityKind;
+import io.lumeo.forecasts.DiskCounters;
+import io.lumeo.forecasts.DiskLoadSample;
+import io.lumeo.forecasts.DiskRates;
+import io.lumeo.forecasts.MetricsPoll;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.SeriesMetric;
+import io.lumeo.forecasts.TimeSeriesSample;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Turns one host's polls into usage samples and I/O rates. Keeps the last minutes in memory for
+/// burst and performance rules.
+///
+/// Safe for use by several threads, of which one at a time polls.
+final class HostMonitor {
+  /// As far back as rules on bursts and performance look, and a little.
+  static final Duration WINDOW = Duration.ofMinutes(12);
+
+  private final DiskCounterSource disks;
+  private final Map<SeriesKey, Deque<TimeSeriesSample>> used = new HashMap<>();
+  private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
+  private Map<String, DiskCounters> counters = Map.of();
+  private Instant countedAt = Instant.EPOCH;
+  private List<ResourceUsage> capacities = List.of();
+  private @Nullable Inventory inventory;
+  private volatile @Nullable HostStatus status;
+
+  HostMonitor(DiskCounterSource disks) {
+    this.disks = disks;
+  }
+
+  /// The current status; null before the first poll.
+  @Nullable HostStatus status() {
+    return status;
+  }
+
+  /// Takes a poll result and returns its measurements.
+  synchronized MetricsPoll onPoll(PollResult result) {
+    return switch (result) {
+      case PollResult.Success seen -> onPoll(seen);
+      case PollResult.Failure missed -> {
+        inventory = missed.last() == null ? inventory : missed.last();
+        publish(missed, "");
+        yield new MetricsPoll(missed.at(), Map.of());
+      }
+    };
+  }
+
+  private MetricsPoll onPoll(PollResult.Success seen) {
+    inventory = seen.inventory();
+    var current = seen.inventory().withUsage(seen.usage());
+    capacities = ResourceUsage.of(current);
+    var values = usageValues(current);
+    remember(values, current.takenAt(), seen.at());
+    var problem = "";
+    try {
+      values.putAll(rates(seen));
+    } catch (StorageSystemException e) {
+      // The rest of the poll is still valid; the problem goes into the report.
+      problem = String.valueOf(e.getMessage());
+      loads.clear();
+      counters = Map.of();
+    }
+    publish(seen, problem);
+    return new MetricsPoll(seen.at(), values);
+  }
+
+  /// The usage of all pools and volumes, as values of series.
+  private static Map<SeriesKey, Double> usageValues(Inventory inventory) {
+    var values = new HashMap<SeriesKey, Double>();
+    for (var pool : inventory.pools()) {
+      var series = new Series(values, inventory.system(), pool.uuid());
+      series.put(SeriesMetric.DATA_USED, SeriesMetric.DATA_SIZE, pool.data());
+      series.put(SeriesMetric.METADATA_USED, SeriesMetric.METADATA_SIZE, pool.metadata());
+    }
+    for (var volume : inventory.volumes()) {
+      var series = new Series(values, inventory.system(), volume.uuid());
+      var state = volume.health().state();
+      // An invalid snapshot no longer fills, and its usage is meaningless.
+      if (state != HealthStatus.State.INVALID && state != HealthStatus.State.FAILED) {
+        series.put(SeriesMetric.DATA_USED, SeriesMetric.DATA_SIZE, volume.data());
+      }
+      if (volume.fileSystem() != null) {
+        series.put(
+            SeriesMetric.FILE_SYSTEM_USED,
+            SeriesMetric.FILE_SYSTEM_SIZE,
+            volume.fileSystem().usage());
+      }
+    }
+    return values;
+  }
+
+  /// Collects the values of one pool or volume; unknown ones are left out.
+  private record Series(Map<SeriesKey, Double> values, String system, String uuid) {
+    void put(SeriesMetric measure, @Nullable Double value) {
+      if (value != null) {
+        values.put(new SeriesKey(system, uuid, measure), value);
+      }
+    }
+
+    void put(SeriesMetric used, SeriesMetric size, @Nullable SpaceUsage usage) {
+      if (usage != null && usage.sizeBytes() > 0) {
+        put(used, (double) usage.usedBytes());
+        put(size, (double) usage.sizeBytes());
+      }
+    }
+
+    void put(DiskRates rates) {
+      put(SeriesMetric.READ_RATE, rates.readBytesPerSecond());
+      put(SeriesMetric.WRITE_RATE, rates.writeBytesPerSecond());
+      put(SeriesMetric.READ_IOPS, rates.readIops());
+      put(SeriesMetric.WRITE_IOPS, rates.writeIops());
+      put(SeriesMetric.QUEUE_DEPTH, rates.queueDepth());
+      put(SeriesMetric.READ_LATENCY, rates.readLatencySeconds());
+      put(SeriesMetric.WRITE_LATENCY, rates.writeLatencySeconds());
+    }
+  }
+
+  /// File system usage comes only with the inventory, so it is recorded once, at the inventory's
+  /// time.
+  private void remember(Map<SeriesKey, Double> values, Instant inventoryAt, Instant now) {
+    used.keySet().retainAll(values.keySet());
+    for (var capacity : capacities) {
+      var value = values.get(capacity.series());
+      if (value != null) {
+        var samples = used.computeIfAbsent(capacity.series(), _ -> new ArrayDeque<>());
+        if (capacity.resource() != CapacityKind.FILE_SYSTEM) {
+          samples.add(new TimeSeriesSample(now, value));
+        } else if (samples.isEmpty() || samples.getLast().at().isBefore(inventoryAt)) {
+          samples.add(new TimeSeriesSample(inventoryAt, value));
+        }
+      }
+    }
+    used.values().forEach(samples -> samples.removeIf(sample -> isForgotten(sample.at(), now)));
+  }
+
+  /// What is later than now is dropped too: the clock was set back.
+  private static boolean isForgotten(Instant at, Instant now) {
+    return !at.isAfter(now.minus(WINDOW)) || at.isAfter(now);
+  }
+
+  private Map<SeriesKey, Double> rates(PollResult.Success seen) throws StorageSystemException {
+    var now = disks.read(seen.host(), seen.inventory().takenAt());
+    var elapsed = Duration.between(countedAt, seen.at());
+    var system = seen.inventory().system();
+    var values = new HashMap<SeriesKey, Double>();
+    now.forEach((uuid, later) -> {
+      var earlier = counters.get(uuid);
+      if (earlier != null) {
+        DiskRates.between(earlier, later, elapsed)
+            .ifPresent(rates -> {
+              loads
+                  .computeIfAbsent(uuid, any -> new ArrayDeque<>())
+                  .add(new DiskLoadSample(seen.at(), rates));
+              new Series(values, system, uuid).put(rates);
+            });
+      }
+    });
+    counters = Map.copyOf(now);
+    countedAt = seen.at();
+    loads.keySet().retainAll(now.keySet());
+
+    loads.values().forEach(each -> each.removeIf(load -> isForgotten(load.at(), seen.at())));
+    return values;
+  }
+
+  private void publish(PollResult result, String problem) {
+    var recent = copy(used);
+    var burns = HostStatus.burns(capacities, recent, result.at());
+    status = new HostStatus(result, inventory, recent, burns, copy(loads), problem);
+  }
+
+  private static <K, V> Map<K, List<V>> copy(Map<K, Deque<V>> series) {
+    return series.entrySet().stream()
+        .collect(
+            Collectors.toUnmodifiableMap(Map.Entry::getKey, one -> List.copyOf(one.getValue())));
+  }
+}

@@ -1,0 +1,61 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.PollListener;
+import io.lumeo.agent.PollResult;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.forecasts.TimeSeriesStore;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Collects and stores the metrics of every host at each poll. Safe for use by several threads.
+public final class HostMonitorRegistry implements PollListener {
+
+  private final TimeSeriesStore samples;
+  private final DiskCounterSource disks;
+  private final Map<String, HostMonitor> hosts = new ConcurrentHashMap<>();
+
+  public HostMonitorRegistry(TimeSeriesStore samples, DiskCounterSource disks) {
+    this.samples = samples;
+    this.disks = disks;
+  }
+
+  /// Forgets hosts that are not configured any more.
+  void retain(Configuration configuration) {
+    hosts.keySet().retainAll(configuration.hosts().stream().map(HostSettings::name).toList());
+  }
+
+  @Override
+  public void onPoll(PollResult result) {
+    var poll =
+        hosts.computeIfAbsent(result.host().name(), any -> new HostMonitor(disks)).onPoll(result);
+    if (!poll.values().isEmpty()) {
+      samples.add(poll);
+    }
+  }
+
+  @Override
+  public Prefetch prefetch(ManagedHost host, boolean isFullInventory) {
+    return new Prefetch(disks.commands(host, isFullInventory));
+  }
+
+  /// The status of each polled host, by name.
+  public List<HostStatus> status() {
+    return hosts.values().stream()
+        .map(HostMonitor::status)
+        .filter(Objects::nonNull)
+        .sorted(Comparator.comparing(HostStatus::host))
+        .toList();
+  }
+
+  public Optional<HostStatus> status(String host) {
+    var monitor = hosts.get(host);
+    return monitor == null ? Optional.empty() : Optional.ofNullable(monitor.status());
+  }
+}

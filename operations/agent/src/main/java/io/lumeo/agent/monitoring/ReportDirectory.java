@@ -1,0 +1,45 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.common.DurableFiles;
+import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.policies.PolicyRunKey;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/// The directory of generated reports: `reports` in the state directory, readable by owner and
+/// group.
+record ReportDirectory(Path directory) {
+
+  /// Keeps a report; one of the same name is replaced as a whole.
+  ///
+  /// @return where it lies
+  Path write(PolicyRunKey run, ReportSettings.Format format, String text) throws IOException {
+    Files.createDirectories(directory);
+    var file = directory.resolve(name(run, format));
+    var next =
+        Files.createTempFile(
+            directory,
+            ".",
+            ".new",
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
+    try {
+      DurableFiles.write(next, text.getBytes(StandardCharsets.UTF_8));
+      DurableFiles.rename(next, file);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+    return file;
+  }
+
+  private static String name(PolicyRunKey run, ReportSettings.Format format) {
+    var ending =
+        switch (format) {
+          case HTML -> ".html";
+          case MARKDOWN -> ".md";
+        };
+    return run.snapshotName("report") + ending;
+  }
+}

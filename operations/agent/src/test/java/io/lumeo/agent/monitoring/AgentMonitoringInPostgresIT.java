@@ -1,0 +1,25 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.state.PostgresAddress;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.PostgresServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Runs the monitoring tests with the state in PostgreSQL.
+@Nightly
+class AgentMonitoringInPostgresIT extends AgentMonitoringTest {
+  private final StateLocation place =
+      new PostgresDatabase(
+          PostgresAddress.parse(PostgresServer.shared().newDatabase()),
+          () -> Optional.of(PostgresServer.PASSWORD),
+          Path.of("none"));
+
+  @Override
+  MonitoringHarness station(String yaml) throws IOException {
+    return new MonitoringHarness(directory, place, yaml);
+  }
+}

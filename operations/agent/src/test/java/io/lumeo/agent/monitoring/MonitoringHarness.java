@@ -1,0 +1,195 @@
+package io.lumeo.agent.monitoring;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.SecretRedactor;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.forecasts.DiskCounters;
+import io.lumeo.state.StateDatabase;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.testing.ScriptedCommandRunner;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+
+/// Runs monitoring without an agent, with fake hosts, a manual clock and recorded notifications.
+final class MonitoringHarness implements AutoCloseable {
+  static final Instant START = Instant.parse("2026-03-02T06:00:00Z");
+  static final Duration POLL = Duration.ofSeconds(15);
+
+  /// Where everything goes, in the configurations of the tests.
+  static final String CHANNEL =
+      """
+      channels: [{name: team, kind: command, command: [/usr/bin/tell, team]}]
+      """;
+
+  Instant now = START;
+  Configuration configuration;
+  final List<HostFixture> hosts = new ArrayList<>();
+  final List<HostFixture> silent = new ArrayList<>();
+  final List<String> notifications = new ArrayList<>();
+  final Map<String, DiskCounters> counters = new HashMap<>();
+  int programEnds;
+  RunHistory runs;
+  ProblemStore problems;
+  AuditLog audit;
+  AgentMonitoring watch;
+  StateDatabase database;
+  private final Path directory;
+  private final StateLocation place;
+
+  MonitoringHarness(Path directory, String yaml) throws IOException {
+    this(directory, new SqliteFile(directory.resolve("state.db")), yaml);
+  }
+
+  MonitoringHarness(Path directory, StateLocation place, String yaml) throws IOException {
+    this.directory = directory;
+    this.place = place;
+    this.configuration = configured(yaml);
+    open();
+  }
+
+  /// The two hosts of [ConfigurationFixtures], state in the test's directory, and what else is
+  /// said.
+  Configuration configured(String yaml) {
+    return ConfigurationFixtures.with("state: %s\n%s".formatted(directory, yaml));
+  }
+
+  private void open() throws IOException {
+    database = StateDatabase.open(place);
+    audit =
+        AuditLog.open(
+            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
+            database,
+            () -> now,
+            new Random(1),
+            SecretRedactor.none());
+    runs = RunHistory.open(database);
+    problems = ProblemStore.open(database);
+    var recorder = ChangeRecorder.open(audit, database);
+    watch =
+        new AgentMonitoring(
+            new AgentState(
+                database,
+                audit,
+                recorder,
+                new ChangeService(new Clock()).recordedIn(recorder),
+                runs,
+                problems,
+                new SecretReader(name -> Optional.empty()),
+                new Clock(),
+                () -> configuration),
+            new AgentMonitoring.Environment(
+                (host, inventoryAt) -> Map.copyOf(counters),
+                ScriptedCommandRunner.answering(this::tell),
+                ZoneOffset.UTC,
+                "1.2.3"));
+  }
+
+  private CommandResult tell(HostCommand command) {
+    var input = command.input();
+    if (input != null && programEnds == 0) {
+      notifications.add(StandardCharsets.UTF_8.decode(input.duplicate()).toString());
+    }
+    return programEnds == 0
+        ? ScriptedCommandRunner.success("")
+        : ScriptedCommandRunner.failure(programEnds, "the phone is dead");
+  }
+
+  private final class Clock implements TimeSource {
+    @Override
+    public Instant instant() {
+      return now;
+    }
+
+    @Override
+    public long nanos() {
+      return Duration.between(START, now).toNanos();
+    }
+
+    @Override
+    public Wakeup newWakeup() {
+      throw new AssertionError("whoever watches waits for nobody");
+    }
+  }
+
+  /// Ends the process and begins another.
+  void restart() throws IOException {
+    close();
+    open();
+  }
+
+  /// Looks at every host, does what is due, and moves on by a poll.
+  void poll() throws IOException, InterruptedException {
+    for (var host : hosts) {
+      watch.onPoll(host.seen(now));
+    }
+    for (var host : silent) {
+      watch.onPoll(host.missed(now, host.inventory(START)));
+    }
+    perform();
+    now = now.plus(POLL);
+  }
+
+  void polls(int count) throws IOException, InterruptedException {
+    for (var poll = 0; poll < count; poll++) {
+      poll();
+    }
+  }
+
+  void perform() throws IOException, InterruptedException {
+    for (var duty : watch.jobs()) {
+      duty.perform(now);
+    }
+  }
+
+  /// Sends a test message to a channel.
+  DeliveryAttempt test(String name) {
+    var channel =
+        configuration.channels().stream().filter(any -> any.name().equals(name)).findFirst();
+    return OnDemandMonitoring.test(
+        channel.orElseThrow(),
+        new SecretReader(_ -> Optional.empty()),
+        ScriptedCommandRunner.answering(this::tell),
+        () -> now);
+  }
+
+  PeriodicJob duty(String name) {
+    return watch.jobs().stream().filter(duty -> duty.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  /// What was told since this was last asked.
+  List<String> notifications() {
+    var since = List.copyOf(notifications);
+    notifications.clear();
+    return since;
+  }
+
+  @Override
+  public void close() throws IOException {
+    watch.close();
+    audit.close();
+    database.close();
+  }
+}

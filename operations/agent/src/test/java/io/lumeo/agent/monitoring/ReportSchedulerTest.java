@@ -1,0 +1,374 @@
+package io.lumeo.agent.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.icegreen.greenmail.util.GreenMail;
+import com.icegreen.greenmail.util.GreenMailUtil;
+import com.icegreen.greenmail.util.ServerSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RunRecord;
+import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.forecasts.DiskCounters;
+import io.lumeo.forecasts.TuningResult;
+import io.lumeo.forecasts.TuningResultStore;
+import io.lumeo.policies.PolicyRunKey;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.reports.HtmlReport;
+import io.lumeo.reports.MarkdownReport;
+import io.lumeo.reports.ReportedAction;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReportSchedulerTest {
+  private static final String WEEKLY =
+      "reports: [{name: weekly, schedule: 0 7 * * 1, channels: [team]}]\n";
+
+  @TempDir Path directory;
+
+  MonitoringHarness station(String yaml) throws IOException {
+    return new MonitoringHarness(directory, yaml);
+  }
+
+  /// Monday at seven: one report, whatever happens around it, with every host in it.
+  @Test
+  void aReportIsMadeOnceAtItsTimeAndHoldsEveryHost() throws IOException, InterruptedException {
+    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
+      station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
+      station.poll();
+      assertThat(reports()).isEmpty();
+      station.now = Instant.parse("2026-03-02T07:00:00Z");
+      station.poll();
+      assertThat(reports())
+          .extracting(file -> String.valueOf(file.getFileName()))
+          .containsExactly("report-weekly-20260302T070000Z.html");
+      assertThat(Files.readString(reports().getFirst()))
+          .contains("db1", "vg0/thin", "vg0/thin/data")
+          .contains("web1", "The host has never responded.");
+      assertThat(station.notifications())
+          .singleElement()
+          .asString()
+          .contains("Storage: weekly: no action required")
+          .contains("report-weekly-20260302T070000Z.html");
+      station.restart();
+      station.polls(3);
+      assertThat(reports()).hasSize(1);
+      assertThat(station.notifications()).isEmpty();
+    }
+  }
+
+  /// The agent was off on Monday, and makes up for it, once.
+  @Test
+  void aReportThatWasMissedIsMadeUpFor() throws IOException, InterruptedException {
+    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
+      station.poll();
+      station.now = Instant.parse("2026-03-18T00:00:00Z");
+      station.restart();
+      station.polls(3);
+      assertThat(reports())
+          .extracting(file -> String.valueOf(file.getFileName()))
+          .containsExactly("report-weekly-20260316T070000Z.html");
+    }
+  }
+
+  @Test
+  void aReportGoesByMailInBothForms() throws Exception {
+    var server = new GreenMail(new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP));
+    server.start();
+    try (var station =
+        station(
+            """
+            channels:
+              - name: team
+                kind: smtp
+                server: 127.0.0.1
+                port: %d
+                security: none
+                from: lumeo@example.com
+                to: [ops@example.com]
+            reports:
+              - {name: daily, schedule: '@daily', format: markdown, channels: [team]}
+            """
+                .formatted(server.getSmtp().getPort()))) {
+      station.hosts.add(HostFixture.host("db1"));
+      station.poll();
+      station.now = Instant.parse("2026-03-03T00:00:00Z");
+      station.poll();
+      var letter = server.getReceivedMessages()[0];
+      assertThat(letter.getSubject()).isEqualTo("Storage: daily: no action required");
+      assertThat(GreenMailUtil.getBody(letter)).contains("text/plain", "text/html", "vg0/thin");
+      assertThat(Files.readString(reports().getFirst())).startsWith("# Storage: daily");
+    } finally {
+      server.stop();
+    }
+  }
+
+  @Test
+  void whatIsNotTakenIsTriedAgainAndThenGivenUp() throws IOException, InterruptedException {
+    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
+      station.poll();
+      station.programEnds = 1;
+      station.now = Instant.parse("2026-03-02T07:00:00Z");
+      station.poll();
+      station.programEnds = 0;
+      station.poll();
+      assertThat(station.notifications()).as("delivered at the second attempt").hasSize(1);
+
+      station.programEnds = 1;
+      station.now = Instant.parse("2026-03-09T07:00:00Z");
+      station.poll();
+      station.configuration = station.configured("");
+      station.now = station.now.plusSeconds(60);
+      station.poll();
+      assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
+          .contains("the channel no longer exists");
+    }
+  }
+
+  @Test
+  void undeliveredReportExpiresAfterADay() throws IOException, InterruptedException {
+    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
+      station.poll();
+      station.programEnds = 1;
+      station.now = Instant.parse("2026-03-02T07:00:00Z");
+      station.poll();
+      station.now = station.now.plus(Duration.ofDays(2));
+      station.poll();
+      assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
+          .contains("expired after one day");
+    }
+  }
+
+  @Test
+  void onlyTheNewestReportsAreKept() throws IOException, InterruptedException {
+    try (var station = station("reports: [{name: hourly, schedule: '@hourly', hosts: [db1]}]\n")) {
+      for (var hour = 0; hour < 104; hour++) {
+        station.perform();
+        station.now = station.now.plus(Duration.ofHours(1));
+      }
+      assertThat(reports()).hasSize(100);
+      for (var asked = 0; asked < 102; asked++) {
+        station.now = station.now.plusSeconds(1);
+        station.watch.generateReport(Optional.empty(), Duration.ofDays(7), station.now);
+      }
+      assertThat(reports()).as("those that somebody asked for too").hasSize(200);
+    }
+  }
+
+  /// What a person at a terminal asks for holds what needs a person, what was done and what is
+  /// foreseen, and is left out when it is not wanted.
+  @Test
+  void aReportHoldsWhatIsWanted() throws IOException, InterruptedException {
+    try (var station =
+        station(
+            """
+            policies:
+              - {id: p, title: The databases, volumes: [{name: a}], schedule: '@daily'}
+            monitors: {latency: 20ms}
+            reports:
+              - {name: all, schedule: '@daily'}
+              - {name: short, schedule: '@daily', content: [growth], hosts: [db1]}
+            """)) {
+      var host = HostFixture.host("db1").with(HostFixture.thin("data"));
+      host.with(HostFixture.thick("old"))
+          .with(HostFixture.snapshot("old-1", "old-uuid", station.now, 1));
+      host.poolUsedBytes = 95 * HostFixture.GIB;
+      station.hosts.add(host);
+      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.add(
+          RecurringTask.snapshot("p"),
+          "db1",
+          station.now,
+          new RunRecord.End(station.now, RunRecord.Result.FAILED, ""));
+      station.problems.report(
+          "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", station.now);
+      done(station, "begin.snapshot.create", "db1", "one of many");
+      done(station, "snapshot.create", "db1", "as configured");
+      done(station, "configuration.apply", "", "somebody wanted it");
+      trimmed(station, "db1", 3 * HostFixture.GIB);
+      for (var poll = 0; poll < 40; poll++) {
+        station.counters.put(
+            "data-uuid",
+            new DiskCounters(100L * poll, 1, 3000L * poll, 0, 0, 0, 0, 1, 3000L * poll));
+        station.poll();
+      }
+      measured(station);
+      var now = station.now;
+      List<PollResult> looks = List.of(host.seen(now), HostFixture.host("web1").missed(now, null));
+      var demand = new OnDemandMonitoring(station.configuration, station.database, looks);
+      var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
+      assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
+      assertThat(MarkdownReport.render(all))
+          .contains("Data of thin pool vg0/thin on db1 is 95 % full")
+          .containsOnlyOnce("Policy p on db1 did not take all of its snapshots")
+          .contains("the group is full")
+          .contains("The databases")
+          .contains("snapshot.create", "vg0/data", "as configured", "somebody wanted it")
+          .contains("volumes may grow to 0.20 times the pool")
+          .contains("Trims reclaimed 3 GiB.")
+          .contains("Capacity planning", "In 12 months")
+          .contains("Benchmark results", "write iops 812")
+          .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
+          .doesNotContain("one of many");
+      assertThat(HtmlReport.render(all)).contains("vg0/thin/data");
+      var made = station.watch.report(settings(station, "all"), now.minus(Duration.ofDays(1)), now);
+      assertThat(MarkdownReport.render(made))
+          .as("the agent itself knows how fast volumes were")
+          .contains("vg0/data: latency was at least 30 ms for 5 minutes");
+      var shorter = demand.report(settings(station, "short"), Duration.ofDays(1), now);
+      assertThat(shorter.hosts()).hasSize(1);
+      assertThat(shorter.hosts().getFirst().volumes()).isEmpty();
+      assertThat(shorter.problems()).isEmpty();
+      assertThat(shorter.actions()).isEmpty();
+
+      assertThat(demand.forecast("db1", now)).isPresent();
+      assertThat(demand.forecast("web1", now)).isEmpty();
+
+      assertThat(demand.firing(now))
+          .extracting(notice -> notice.alert().rule())
+          .contains("PoolDataFull");
+    }
+  }
+
+  @Test
+  void whatIsInTheTrashIsNoSnapshotThatAPolicyKeeps() throws IOException {
+    try (var station = station("policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
+      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      var inventory =
+          HostFixture.host("db1")
+              .with(HostFixture.ofPolicy(HostFixture.thin("a-1"), "p"))
+              .with(HostFixture.ofPolicy(HostFixture.thin("a-2"), "p", "lumeo.trash=a-2"))
+              .with(HostFixture.ofPolicy(HostFixture.thin("a-3"), "other"))
+              .inventory(station.now);
+      assertThat(
+              new PolicyMetrics(station.runs, station.configuration.policies())
+                  .of("db1", inventory, List.of(), station.now))
+          .contains(
+              MetricSample.of("lumeo_policy_snapshots", Map.of("host", "db1", "policy", "p"), 1.0));
+    }
+  }
+
+  @Test
+  void everySnapshotHasItsReasonInTheReport() throws Exception {
+    try (var station =
+        station(
+            """
+            policies:
+              - id: p
+                volumes: [{name: a}]
+                schedule: '@daily'
+                retention: {daily: 2, weekly: 0, monthly: 0}
+            reports:
+              - {name: all, schedule: '@daily'}
+            """)) {
+      var host = HostFixture.host("db1");
+      for (var age = 1; age <= 3; age++) {
+        var at = MonitoringHarness.START.minus(Duration.ofDays(age));
+        host.with(
+            HostFixture.tagged(
+                HostFixture.snapshot("a-" + age, "a-uuid", at, 1),
+                SnapshotTags.of(new PolicyRunKey("p", at), "a-uuid", new TreeSet<>())));
+      }
+      station.hosts.add(host);
+      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.poll();
+      var report =
+          station.watch.report(
+              settings(station, "all"), station.now.minus(Duration.ofDays(1)), station.now);
+      assertThat(MarkdownReport.render(report))
+          .contains("Snapshots of p")
+          .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
+          .containsPattern("a-3 \\| to be deleted \\| day .* is past the 2 daily");
+      assertThat(HtmlReport.render(report))
+          .contains("to be deleted", "is past the 2 daily that are kept");
+    }
+  }
+
+  @Test
+  void theLatestActionsAreFoundAmongTheirIntents() throws IOException {
+    try (var station = station("reports: [{name: all, schedule: '@daily'}]\n")) {
+      for (var i = 1; i <= 205; i++) {
+        done(station, "begin.snapshot.create", "db1", "about to");
+        done(station, "snapshot.create", "db1", String.valueOf(i));
+      }
+      var demand = new OnDemandMonitoring(station.configuration, station.database, List.of());
+
+      assertThat(demand.report(settings(station, "all"), Duration.ofDays(1), station.now).actions())
+          .extracting(ReportedAction::detail)
+          .doesNotHaveDuplicates()
+          .hasSize(200)
+          .startsWith("205")
+          .endsWith("6");
+    }
+  }
+
+  /// As `lumeo tune snapshot-cost` keeps it.
+  private static void measured(MonitoringHarness station) throws IOException {
+    var machine = HostFixture.nothing().host();
+    var results = new ArrayList<TuningResult>();
+    for (var snapshots = 0; snapshots < 2; snapshots++) {
+      results.add(
+          new TuningResult(
+              "snapshot-cost",
+              new TreeMap<>(
+                  Map.of(
+                      "snapshot", "classic",
+                      "snapshots", String.valueOf(snapshots),
+                      "workload", "write-after-snapshot")),
+              new TreeMap<>(Map.of("write_iops", snapshots == 0 ? 2000.0 : 812.0)),
+              machine,
+              station.now));
+    }
+    TuningResultStore.open(station.database).add(results);
+  }
+
+  private static void done(MonitoringHarness station, String verb, String system, String reason)
+      throws IOException {
+    station.audit.append(
+        AuditEntry.of("policy:p", "schedule", verb, AuditResult.DONE, reason)
+            .withSystem(system)
+            .withTargets(List.of("data-uuid", "gone-uuid"), ""));
+  }
+
+  private static void trimmed(MonitoringHarness station, String host, long bytes)
+      throws IOException {
+    station.audit.append(
+        AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
+            .withSystem(host)
+            .withChanges(
+                new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", String.valueOf(bytes)))));
+  }
+
+  private static ReportSettings settings(MonitoringHarness station, String name) {
+    return station.configuration.reports().stream()
+        .filter(report -> report.name().equals(name))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private List<Path> reports() throws IOException {
+    var reports = directory.resolve("reports");
+    if (!Files.isDirectory(reports)) {
+      return List.of();
+    }
+    try (var files = Files.list(reports)) {
+      return files.sorted().toList();
+    }
+  }
+}
