@@ -82,9 +82,9 @@ class ClusterCommandsTest {
   @Test
   void whatIsNotThereOrNoDatanodeIsNamed() {
     assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster remove master-9 --yes"))
-        .contains("it has master-1");
+        .contains("known nodes: master-1");
     assertThat(cluster.refused(ExitCode.USAGE, "cluster maintenance gateway-1"))
-        .contains("no datanode");
+        .contains("is not a datanode");
     assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster status --credentials DIR"))
         .contains("lumeo cluster init");
   }
@@ -129,7 +129,7 @@ class ClusterCommandsTest {
         .untilAsserted(() -> {
           var waiting = cluster.run("cluster decommission datanode-4 --timeout 1s");
           assertThat(waiting.exitCode()).isEqualTo(ExitCode.TIMED_OUT.code());
-          assertThat(waiting.output()).contains("datanode-4 has 1 extents left; 1 wait: ");
+          assertThat(waiting.output()).contains("datanode-4 has 1 extents left; 1 waiting: ");
         });
     cluster.lumeo("cluster decommission datanode-4 --stop");
     cluster.lumeo("cluster maintenance %s --stop".formatted(spare));

@@ -108,7 +108,7 @@ class VersionNegotiationTest {
 
     assertThatThrownBy(() -> RpcMessageCodec.reply(reply, STATUS))
         .hasMessage(
-            "alice is rejected because it runs 1.0 (protocols 1.1): protocol 1.1 and 1.3"
+            "alice is rejected because it runs 1.0 (protocol 1.1): protocols 1.1 and 1.3"
                 + " are incompatible; upgrade to 1.2 first, or stop all nodes and restart them"
                 + " with 1.3");
     assertThat(executed).isEmpty();
