@@ -139,17 +139,17 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipTests>false</skipTests>
     <analysis.skip>true</analysis.skip>
-    <!-- The share of lines a module's own tests must reach. Modules without one set jacoco.skip: to count lines costs time. -->
+    <!-- The minimum line coverage from a module's own tests. Modules without a minimum set jacoco.skip to save time. -->
     <coverage.minimum>0.00</coverage.minimum>
-    <!-- The last name of the module's package. Only its lines are counted: what it uses runs at full speed. -->
+    <!-- The last component of the module's package name. Only this package is instrumented, so dependencies run at full speed. -->
     <coverage.package>${project.artifactId}</coverage.package>
     <!-- JaCoCo's prepare-agent replaces this. -->
     <argLine/>
-    <!-- Most tests are over before the second compiler has paid for itself. Modules whose tests compute for long keep it, and name second.compiler here. -->
+    <!-- Most tests are too short to benefit from C2. Modules with CPU-heavy tests set this to second.compiler. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
-    <!-- Left to itself it takes as much of the processor as the tests do. So it inlines little, and takes up only what runs very often. -->
+    <!-- By default C2 uses as much CPU as the tests, so limit inlining and compile only very hot code. -->
     <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000</second.compiler>
-    <!-- What makes the temporary directories of a module's tests, if not JUnit: io.lumeo.testing.TmpfsTempDirFactory where they make much durable. -->
+    <!-- Overrides JUnit's temporary directory factory. Use io.lumeo.testing.TmpfsTempDirFactory for tests that sync often. -->
     <tempdir.factory/>
     <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
     <tests.jvm>
@@ -261,7 +261,7 @@
         <artifactId>postgresql</artifactId>
         <version>${postgresql.version}</version>
         <exclusions>
-          <!-- Annotations, which nobody reads while it runs. -->
+          <!-- Annotations that are not needed at run time. -->
           <exclusion>
             <groupId>org.checkerframework</groupId>
             <artifactId>checker-qual</artifactId>
@@ -643,7 +643,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
-            <!-- Tests run on the class path: they need no module of their own, and the native fence opens to all. -->
+            <!-- Tests run on the class path, so they need no module descriptor and all have native access. -->
             <useModulePath>false</useModulePath>
             <argLine>@{argLine} ${tests.jvm}</argLine>
             <skipTests>${skipUnitTests}</skipTests>
@@ -717,7 +717,7 @@
 
   <profiles>
     <profile>
-      <!-- What bin/lumeo builds on first use: the program alone, soon. Tests, formatting and static analysis are ./dev's. -->
+      <!-- The fast, product-only build that bin/lumeo runs on first use. ./dev runs tests, formatting and static analysis. -->
       <id>product</id>
       <activation>
         <property>
@@ -728,7 +728,7 @@
         <maven.test.skip>true</maven.test.skip>
       </properties>
       <build>
-        <!-- Its classes are compiled without warnings, so a check must not take them for its own. -->
+        <!-- These classes are compiled with warnings disabled, so a check must not reuse them. -->
         <directory>${project.basedir}/target/product</directory>
         <pluginManagement>
           <plugins>
@@ -743,7 +743,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Records which lines the tests reach. -->
+      <!-- Records line coverage. -->
       <id>coverage</id>
       <build>
         <plugins>

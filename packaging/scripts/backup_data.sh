@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Saves all volumes and files of a LumeoFS cluster, of one instant, as the directory
-# data_backup_DATE_TIME, and prints its path. What has not changed is a hard link to the backup
-# before. Older backups are deleted only after a new one is there.
+# Writes a point-in-time backup of all volumes and files of a LumeoFS cluster to the directory
+# data_backup_DATE_TIME and prints its path. Unchanged data is hard-linked to the previous backup.
+# Older backups are deleted only after a new one succeeds.
 #
 #   LUMEO_DIR       the directory with an administrator's credentials (default: /var/lib/lumeofs-admin)
-#   BACKUP_DIR      the backups go into its directory data (default: /backup/lumeofs)
-#   RETENTION_DAYS  how long they are kept (default: 30)
-#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its directory data
+#   BACKUP_DIR      backups are written to its data/ subdirectory (default: /backup/lumeofs)
+#   RETENTION_DAYS  days to keep backups (default: 30)
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second backup is written under data/ there
 #
-# The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
+# S3_URL and the AWS_* variables are read from LUMEO_DIR/s3.env if the caller owns that file.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 directory=${BACKUP_DIR:-/backup/lumeofs}/data

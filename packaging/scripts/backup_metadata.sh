@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Saves the state of a LumeoFS cluster's masters as metadata_backup_DATE_TIME.tar.gz, and prints its
-# path. Older archives are deleted only after a new one is there.
+# Backs up the state of a LumeoFS cluster's masters to metadata_backup_DATE_TIME.tar.gz and prints
+# its path. Older archives are deleted only after a new one succeeds.
 #
 #   LUMEO_DIR       the directory with an administrator's credentials (default: /var/lib/lumeofs-admin)
-#   BACKUP_DIR      the archives go into its directory metadata (default: /backup/lumeofs)
-#   RETENTION_DAYS  how long they are kept (default: 30)
-#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its directory metadata
+#   BACKUP_DIR      archives are written to its metadata/ subdirectory (default: /backup/lumeofs)
+#   RETENTION_DAYS  days to keep backups (default: 30)
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second backup is written under metadata/ there
 #
-# The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
+# S3_URL and the AWS_* variables are read from LUMEO_DIR/s3.env if the caller owns that file.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 directory=${BACKUP_DIR:-/backup/lumeofs}/metadata

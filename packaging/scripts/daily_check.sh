@@ -5,9 +5,9 @@
 # usage: daily_check.sh [--mail ADDRESS] [--masters HOST:PORT,...] [--logs DIR] [--disk DIR]...
 #
 #   --mail     send the report there with mail(1), and print nothing
-#   --masters  default: those that the configurations in /etc/lumeofs name, and localhost:9000
+#   --masters  default: the masters configured in /etc/lumeofs, and localhost:9000
 #   --logs     default: /var/log/lumeofs
-#   --disk     a directory whose file system is looked at; default: those in /data/lumeofs,
+#   --disk     a directory whose file system is checked; default: those in /data/lumeofs,
 #              /var/lib/lumeofs and the logs
 #
 # The exit code is 0 if all is well, 1 if action is required, and 2 for a wrong command line.
@@ -53,7 +53,7 @@ usage() {
   sed -n '2,/^set /s/^# \?//p' "$0"
 }
 
-# Each section fails if it has found something, and the others still run.
+# A section fails if it finds a problem; the remaining sections still run.
 all_sections() {
   local result=0
   section Processes processes || result=1
@@ -102,7 +102,7 @@ health() {
   return 1
 }
 
-# Whatever looks like an address: one that is no master's gives no health.
+# Lists everything that looks like an address. Only masters respond to the health request.
 candidates() {
   if [ -n "$masters" ]; then
     echo "${masters//,/ }"
@@ -112,7 +112,7 @@ candidates() {
   fi
 }
 
-# A rotation may have come within the hour. Lines begin with the local time, and then their level.
+# The logs may have been rotated within the last hour. Lines start with the local time and the level.
 errors() {
   local files=("$logs"/*.log.1 "$logs"/*.log)
   [ ${#files[@]} -gt 0 ] || { echo "$logs has no logs; give the nodes a 'log_dir'." && return 1; }

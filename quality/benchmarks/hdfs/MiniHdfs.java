@@ -91,18 +91,18 @@ final class MiniHdfs {
 
   private void start() throws IOException {
     var configuration = new HdfsConfiguration();
-    // Repair at full speed, as Lumeo's.
+    // Repair at full speed, as Lumeo does.
     configuration.set("dfs.heartbeat.interval", "1");
     configuration.set("dfs.namenode.redundancy.interval.seconds", "1");
     configuration.set("dfs.namenode.replication.max-streams", "8");
     configuration.set("dfs.namenode.replication.max-streams-hard-limit", "8");
     configuration.set("dfs.namenode.replication.work.multiplier.per.iteration", "8");
-    // A copy is durable before it counts, as with the others.
+    // A replica counts only once it is durable, as in the other systems.
     configuration.set("dfs.datanode.synconclose", "true");
     // A close that overtakes the datanodes' reports would sleep for 400 ms.
     configuration.set("dfs.client.block.write.locateFollowingBlock.initial.delay.ms", "2");
     configuration.set("dfs.client.block.write.locateFollowingBlock.retries", "15");
-    // A writer goes on with two replicas, as with the others.
+    // A writer continues with two replicas, as in the other systems.
     configuration.set("dfs.client.block.write.replace-datanode-on-failure.policy", "NEVER");
     cluster = new MiniDFSCluster.Builder(configuration, new File("data")).numDataNodes(4).build();
     cluster.waitActive();
@@ -198,7 +198,8 @@ final class MiniHdfs {
     });
   }
 
-  /// Inside the namenode, and without flushes: this is not measured, and would take many minutes.
+  /// Creates the files inside the namenode without flushes. This setup is not measured and would
+  /// otherwise take many minutes.
   private void makeMillion() throws IOException {
     EditLogFileOutputStream.setShouldSkipFsyncForTesting(true);
     var namenode = cluster.getNameNodeRpc();
@@ -234,7 +235,7 @@ final class MiniHdfs {
     return count * 1e9 / (System.nanoTime() - began);
   }
 
-  /// By itself the namenode would wait ten minutes for the datanode: it is told at once.
+  /// Marks the datanode dead immediately; by default the namenode waits ten minutes.
   private double repair() throws Exception {
     var holders = holders();
     var victim =
@@ -278,7 +279,7 @@ final class MiniHdfs {
     }
   }
 
-  /// The nearest to a kill that one process allows.
+  /// Approximates a kill as closely as possible within one process.
   private void stop(DatanodeID datanode) {
     if (cluster.stopDataNode(datanode.getXferAddr()) == null) {
       throw new IllegalStateException("no datanode " + datanode);

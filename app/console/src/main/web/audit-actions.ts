@@ -1,11 +1,11 @@
 import type { Task } from './api/model.ts';
 import type { Messages } from './messages/index.ts';
 
-/** What was done and to what, in words: the record and the tasks say it as programs do. */
+/** Display names for the machine-readable verbs and objects of audit records and tasks. */
 
 const BEGIN = 'begin.';
 
-/** `volume.rollback` as people say it; a verb that nobody has words for says itself. */
+/** Returns the display name of a verb such as `volume.rollback`, or the verb itself if it has none. */
 export function actionName(verb: string, t: Messages): string {
   return verb.startsWith(BEGIN) ? t.audit.begun(actionName(verb.slice(BEGIN.length), t)) : (t.verbs[verb] ?? verb);
 }
@@ -16,7 +16,7 @@ const COLLECTIONS = new Set(
 );
 const UUID = /^[\da-zA-Z]{6,8}(-[\da-zA-Z]{4,6}){4,6}-?[\da-zA-Z]*$/;
 
-/** The names in an address: `volumes/mail/rollback` is about mail. What has no name is left to the details. */
+/** Extracts the names from a path: `volumes/mail/rollback` gives mail. Unnamed objects appear only in the details. */
 export function named(object: string): string {
   const segments = object.split('/');
   const names = COLLECTIONS.has(segments[0] ?? '') ? segments.filter((_, place) => place % 2 === 1) : [object];

@@ -6,13 +6,13 @@ export interface CalendarDay {
   /** 2026-12-18 */
   date: string;
   kept: Kept;
-  /** For how many days the one that is kept longest stays; null when the end is not in sight. */
+  /** The longest retention of the day's snapshots, in days; null if it extends beyond the preview. */
   longestDays: number | null;
 }
 
 const DAY_MILLIS = 86_400_000;
 
-/** Every day from the first run on, also those without one. */
+/** Returns every day since the first run, including days without a run. */
 export function calendarOf(preview: PolicyPreview): CalendarDay[] {
   const kept = new Map(preview.calendar.map((day) => [day.date, day.kept]));
   const first = preview.calendar[0];
@@ -39,7 +39,7 @@ function longest(kept: Kept): number | null {
   return days;
 }
 
-/** Those that stay for longer before others; without an end are those whose end is not in sight. */
+/** Sorts by retention, longest first. Entries without an end outlast the preview. */
 export function longestFirst(kept: Kept): Kept {
   const end = (each: Kept[number]): string => each.until ?? '~';
   return kept.toSorted((a, b) => (end(a) < end(b) ? 1 : end(a) > end(b) ? -1 : a.at.localeCompare(b.at)));

@@ -3,9 +3,9 @@ import type { Alert } from './api/model.ts';
 import { bytes } from './format.ts';
 import { grouped } from './grouped.ts';
 
-/** What the pages conclude from the state of a cluster. */
+/** Values derived from the cluster status. */
 
-/** The datanodes of each zone, the zones by name. */
+/** Groups the datanodes by zone, sorted by zone name. */
 export function zonesOf<T extends Pick<ClusterNode, 'role' | 'zone'>>(nodes: T[]): [string, T[]][] {
   const datanodes = nodes.filter(({ role }) => role === 'datanode');
   return [...grouped(datanodes, ({ zone }) => zone ?? '')].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
@@ -16,7 +16,7 @@ export function aboutNode<T extends Pick<Alert, 'subject' | 'object'>>(alerts: T
   return alerts.filter(({ subject, object }) => !subject && `${object}/`.startsWith(`${node}/`));
 }
 
-/** What losing a disk would do to a volume. */
+/** Returns the effect of a disk failure on a volume. */
 export function outcomeOf({ extents, onlyReplicas, repairable }: Omit<DiskLoss, 'node' | 'disk'>): 'lost' | 'untouched' | 'repaired' | 'degraded' {
   if (onlyReplicas > 0) {
     return 'lost';

@@ -38,7 +38,7 @@ export function Console() {
   );
 }
 
-/** The pages in the order of the day: what is wrong, what there is, what keeps it, what was done. */
+/** The navigation groups: problems, storage, data protection and history. */
 const GROUPS: (keyof Messages['pages'])[][] = [
   ['overview', 'alerts'],
   ['volumes', 'snapshots', 'pools', 'hosts', 'trash'],
@@ -158,10 +158,10 @@ function Running() {
   ) : null;
 }
 
-/** Comes by a link, and has no password. */
+/** The owner signs in with a link and has no password. */
 const OWNER = 'owner';
 
-/** Who is here, and how they like it. */
+/** Shows the current user and their preferences. */
 function Person() {
   const { t } = useMessages();
   const { session, leave } = useSession();
@@ -192,7 +192,7 @@ function Person() {
   );
 }
 
-/** What is shown is old, and will be new by itself. */
+/** A banner saying that the data is stale and will refresh automatically. */
 function Lost() {
   const { t } = useMessages();
   return useConnection() === 'lost' ? (

@@ -1,8 +1,8 @@
-/** Numbers and times as people read them, in their language. */
+/** Localized formatting of numbers and times. */
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
-/** 1.5 GiB: three figures at most, and none that say nothing. */
+/** Formats a size such as 1.5 GiB, with at most three digits and no trailing zeros. */
 export function bytes(size: number | null | undefined): string {
   if (size === null || size === undefined) {
     return '–';
@@ -19,7 +19,7 @@ export function bytes(size: number | null | undefined): string {
 
 const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*([kmgtpe]?)(?:i?b)?\s*$/i;
 
-/** What the user typed as a size: `10G`, `1.5 TiB`, `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
+/** Parses a size such as `10G`, `1.5 TiB` or `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
 export function parseBytes(text: string): number | null {
   const found = SIZE.exec(text);
   if (!found) {
@@ -30,7 +30,7 @@ export function parseBytes(text: string): number | null {
   return Number.isSafeInteger(size) ? size : null;
 }
 
-/** 0 to 100 with a sign; what is little is not nothing, and what is nearly full is not full. */
+/** Formats a percentage without rounding small values to 0% or nearly full ones to 100%. */
 export function percent(part: number, whole: number): string {
   if (whole <= 0) {
     return '–';
@@ -83,7 +83,7 @@ export function moment(at: string | number, language: string, timeZone?: string)
   }).format(new Date(at));
 }
 
-/** The time of the day to the minute. */
+/** Formats the time of day to the minute. */
 export function clock(at: string | number, language: string, timeZone?: string): string {
   return new Intl.DateTimeFormat(language, {
     hour: '2-digit',

@@ -1,4 +1,4 @@
-/** Items by what they have in common, in the order they came. */
+/** Groups items by key, preserving their order. */
 export function grouped<T, K>(items: T[], by: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
   for (const item of items) {

@@ -3,13 +3,13 @@ import { grouped } from './grouped.ts';
 
 type Member = Pick<Volume, 'uuid' | 'originUuid' | 'createdAt' | 'isSnapshot'>;
 
-/** A volume or snapshot with what was made from it, oldest first. */
+/** A volume or snapshot with its descendants, oldest first. */
 export interface LineageNode<T> {
   volume: T;
   children: LineageNode<T>[];
 }
 
-/** The family of one volume: from the oldest ancestor that is still there, down. */
+/** Returns a volume's lineage tree, rooted at its oldest existing ancestor. */
 export function lineage<T extends Member>(all: T[], uuid: string): LineageNode<T> | null {
   const byUuid = new Map<string | null, T>(all.map((volume) => [volume.uuid, volume]));
   const ancestors = new Set<T>();
@@ -20,14 +20,14 @@ export function lineage<T extends Member>(all: T[], uuid: string): LineageNode<T
   const made = grouped(all, (volume) => volume.originUuid);
   const descend = (volume: T): LineageNode<T> => {
     const children = (made.get(volume.uuid) ?? [])
-      .filter((child) => child !== root) // where origins form a circle
+      .filter((child) => child !== root) // guards against origin cycles
       .toSorted((a, b) => (a.createdAt ?? '').localeCompare(b.createdAt ?? ''));
     return { volume, children: children.map(descend) };
   };
   return root ? descend(root) : null;
 }
 
-/** The snapshots that a volume can become: its own first, then those of its family; the newest first. */
+/** Returns a volume's rollback targets: its own snapshots, then those of its lineage, each newest first. */
 export function relatives<T extends Member>(all: T[], volume: T): T[] {
   const members = (each: LineageNode<T>): T[] => [each.volume, ...each.children.flatMap(members)];
   const family = lineage(all, volume.uuid);
@@ -37,14 +37,14 @@ export function relatives<T extends Member>(all: T[], volume: T): T[] {
     .toSorted((a, b) => isOthers(a) - isOthers(b) || (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
 }
 
-/** db-2026-12-18-1405: a name for what is taken now. */
+/** Returns a timestamped snapshot name, such as db-2026-12-18-1405. */
 export function nameNow(origin: string, now: Date): string {
   const two = (value: number): string => String(value).padStart(2, '0');
   const date = [now.getFullYear(), two(now.getMonth() + 1), two(now.getDate())].join('-');
   return `${origin}-${date}-${two(now.getHours())}${two(now.getMinutes())}`;
 }
 
-/** Proxmox VE takes a volume named like a guest's disk for one, and may delete it with the guest. */
+/** Proxmox VE treats a volume named like a guest disk as one, and may delete it with the guest. */
 export function safeOnHost(name: string): string {
   return /^(snap_)?(vm|base)-\d+-/.test(name) ? `lumeo-${name}` : name;
 }

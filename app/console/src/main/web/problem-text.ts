@@ -13,7 +13,7 @@ export function translated(code: string, part: string, values: Record<string, st
   });
 }
 
-/** What is wrong. A forecast without a value has stopped. */
+/** Returns a problem's title. A forecast without a value has stopped. */
 export function titleOf({ code, arguments: values, title }: ProblemView, language: Language): string {
   const stopped = 'value' in values ? undefined : translated(code, 'stopped', values, language);
   return stopped ?? translated(code, 'title', values, language) ?? title;

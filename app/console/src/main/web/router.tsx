@@ -1,7 +1,7 @@
 import type { AnchorHTMLAttributes, MouseEvent, ReactNode } from 'react';
 import { store } from './store.ts';
 
-/** Which page is shown is what the address says; the browser's history does the rest. */
+/** A minimal router based on the URL path and the browser history. */
 
 const shown = store(location.pathname);
 
@@ -25,7 +25,7 @@ export function segments(path: string): string[] {
     });
 }
 
-/** An address from its segments, whatever characters they have. */
+/** Builds a path from segments, encoding each one. */
 export function to(...parts: string[]): string {
   return `/${parts.map(encodeURIComponent).join('/')}`;
 }

@@ -6,7 +6,7 @@ import type { Role, Session } from './api/model.ts';
 import { Problem, change, get, onSignedOut, signWith } from './api/request.ts';
 import { go, segments, to } from './router.tsx';
 
-/** Who uses the console, and what they may do. */
+/** The current user's session and permissions. */
 
 const RANKS: Record<Role, number> = { viewer: 0, operator: 1, administrator: 2 };
 
@@ -29,7 +29,7 @@ export function useSession(): Signed {
 type State = { is: 'asking' } | { is: 'in'; session: Session } | { is: 'out'; problem: Error | null };
 
 interface Gate {
-  /** Shown to those who are not signed in. */
+  /** Rendered when no user is signed in. */
   signIn: (enter: (body: SignIn) => Promise<void>, problem: Error | null) => ReactNode;
   children: ReactNode;
 }
@@ -39,10 +39,10 @@ export type SignIn =
   | { link: string }
   | { provider: { state: string; code: string | null; error: string | null } };
 
-/** Where the user was before leaving for the provider. */
+/** The storage key for the page to return to after provider sign-in. */
 const PLACE = 'lumeo-place';
 
-/** Leaves for the provider, which sends the browser back to /log-in with what proves who it is. */
+/** Redirects to the identity provider, which returns to /log-in with an authorization code. */
 export async function leaveForProvider(): Promise<void> {
   const { address } = await change<{ address: string }>('POST', '/session/provider');
   sessionStorage.setItem(PLACE, to(...segments(location.pathname)));
@@ -56,7 +56,7 @@ export function SessionGate({ signIn, children }: Gate) {
 
   useEffect(() => {
     onSignedOut(() => {
-      forget(); // whoever signs in next may see less
+      forget(); // the next user may have fewer permissions
       setState((now) => (now.is === 'in' ? { is: 'out', problem: null } : now));
     });
     void firstState().then(setState);
@@ -97,7 +97,7 @@ export function SessionGate({ signIn, children }: Gate) {
 
 let first: Promise<State> | undefined;
 
-/** Asked once, however often React mounts: a link lets in once. */
+/** Runs once regardless of React remounts, because a login link is single-use. */
 function firstState(): Promise<State> {
   first ??= findSession();
   return first;
@@ -110,7 +110,7 @@ async function findSession(): Promise<State> {
   } catch (failure) {
     const isNobody = body === null && failure instanceof Problem && failure.status === 401;
     const out: State = { is: 'out', problem: isNobody ? null : (failure as Error) };
-    // Who opens the server's link again is mostly still signed in by it.
+    // A user who reopens the login link usually still has its session.
     return body !== null && 'link' in body ? enterBy(null).catch(() => out) : out;
   }
 }
@@ -121,7 +121,7 @@ async function enterBy(body: SignIn | null): Promise<State> {
   return { is: 'in', session };
 }
 
-/** What the address lets in by. It is taken out of it: it is used up, and nobody's to copy. */
+/** Extracts single-use credentials from the URL and removes them so that they are not copied. */
 function broughtAlong(): SignIn | null {
   const query = new URLSearchParams(location.search);
   const link = query.get('link');

@@ -1,6 +1,6 @@
 import { store } from './store.ts';
 
-/** What the user likes to have on this browser: the language and the light. */
+/** Per-browser preferences: language and theme. */
 
 export type Language = 'en' | 'zh-CN';
 export type Theme = 'system' | 'light' | 'dark';
@@ -9,7 +9,7 @@ function read(key: string): string | null {
   try {
     return localStorage.getItem(`lumeo-${key}`);
   } catch {
-    return null; // a browser that keeps nothing
+    return null; // browser storage is unavailable
   }
 }
 
@@ -17,7 +17,7 @@ function write(key: string, value: string): void {
   try {
     localStorage.setItem(`lumeo-${key}`, value);
   } catch {
-    // Then it holds until the page is closed.
+    // The setting then lasts until the page is closed.
   }
 }
 
@@ -39,7 +39,7 @@ export function chooseTheme(next: Theme): void {
   show();
 }
 
-/** Tells the page's own element, from which the styles take it. */
+/** Applies the settings to the root element, where the styles read them. */
 export function show(): void {
   document.documentElement.lang = language.get();
   document.documentElement.dataset['light'] = light.get();

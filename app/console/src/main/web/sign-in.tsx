@@ -47,19 +47,19 @@ export function SignIn({ enter, problem }: SignInProps) {
   );
 }
 
-/** By whom people can sign in without a password, if there is anybody. */
+/** Returns the name of the identity provider, if one is configured. */
 function useProvider(): string | null {
   const [name, setName] = useState<string | null>(null);
   useEffect(() => {
     get<{ name: string | null }>('/session/provider').then(
       (provider) => setName(provider.name),
-      () => setName(null), // passwords are still asked for, and whoever tries one is told what is wrong
+      () => setName(null), // password sign-in stays available and reports its own errors
     );
   }, []);
   return name;
 }
 
-/** Blocks, one of them shared: the pool in a nutshell. */
+/** The logo: a few blocks, one of them shared. */
 export function Mark() {
   return (
     <svg className="mark-of-lumeo" viewBox="0 0 20 20" aria-hidden="true">

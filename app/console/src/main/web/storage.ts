@@ -4,7 +4,7 @@ import { refresh, useResource, useResources } from './api/live.ts';
 import type { Pool, System, Thresholds, TrashItem, Volume } from './api/model.ts';
 import { to } from './router.tsx';
 
-/** The pools, volumes, snapshots and trash of all systems, and where each is in the API and in the console. */
+/** The pools, volumes, snapshots and trash of all systems, with their API and console paths. */
 
 /** An object with the name of its system. */
 export type Located<T> = T & { system: string };
@@ -16,7 +16,7 @@ interface Collections {
   trash: TrashItem;
 }
 
-/** A path below /api/v1. */
+/** Builds a path relative to /api/v1. */
 export function at(system: string, ...parts: string[]): string {
   return `/systems${to(system, ...parts)}`;
 }
@@ -29,7 +29,10 @@ export function pageOf(volume: Located<Volume>): string {
   return to(volume.isSnapshot ? 'snapshots' : 'volumes', volume.system, volume.uuid);
 }
 
-/** One collection of one system, or of all that have ever answered. A system that fails does not hide the others. */
+/**
+ * Loads a collection from one system, or from all that have ever responded. A failing system does not hide the
+ * others.
+ */
 export function useStorage<K extends keyof Collections>(what: K, only?: string): Resource<Located<Collections[K]>[]> {
   const systems = useResource<System[]>('/systems');
   const names = useMemo(
@@ -52,12 +55,12 @@ export function useSystem(name: string): System | undefined {
   return useResource<System[]>('/systems').data?.find((system) => system.name === name);
 }
 
-/** By uuid, or by name for an address that the user typed. */
+/** Finds an object by UUID, or by name for a hand-typed URL. */
 export function find<T extends { uuid: string; name: string }>(all: T[] | undefined, id: string): T | undefined {
   return all?.find(({ uuid }) => uuid === id) ?? all?.find(({ name }) => name === id);
 }
 
-/** The address for a command, as one word for a shell. A directory is found from anywhere, a name only by its configuration. */
+/** Returns a shell-quoted CLI address. A directory resolves from anywhere; a name needs its configuration. */
 export function addressOf(system: Pick<System, 'name' | 'location'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
   const pool = volume.path.slice(0, volume.path.lastIndexOf('/') + 1);
   const name = volume.isSnapshot && volume.origin !== null ? `${volume.origin}@${volume.name}` : volume.name;
@@ -80,12 +83,12 @@ export function isDirectory({ location }: Pick<System, 'location'>): boolean {
   return location.startsWith('/');
 }
 
-/** As one word for a shell. */
+/** Quotes a string as one shell argument. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** The highest threshold that a share of 0 to 1 has reached. */
+/** Returns the highest threshold that a ratio from 0 to 1 has reached. */
 export function levelOf(share: number, thresholds: Thresholds | null | undefined): 'critical' | 'warning' | null {
   return (['critical', 'warning'] as const).find((level) => share >= (thresholds?.[level] ?? Infinity)) ?? null;
 }

@@ -1,12 +1,12 @@
 import type { ProblemView, Role } from './model.ts';
 
-/** What the server answers for the capabilities `nodes` and `explain`. Sizes are in bytes, over all replicas. */
+/** Response types for the capabilities `nodes` and `explain`. Sizes are in bytes and include all replicas. */
 
 export interface ClusterSpace {
   validBytes: number;
   failedBytes: number;
   allocatedBytes: number;
-  /** Admitted, and allocated by the next count. */
+  /** Admitted space that the next scan will count as allocated. */
   promisedBytes: number;
   usedBytes: number;
   reserveBytes: number;
@@ -22,18 +22,18 @@ export interface ClusterNode {
   mode: 'in-service' | 'maintenance' | 'decommissioning' | null;
   space: ClusterSpace | null;
   disks: { name: string; capacityBytes: number; usedBytes: number; failure: string | null }[];
-  /** Whether each of its extents has a current replica elsewhere that is up. */
+  /** Whether each of its extents has a current replica on another live node. */
   safeToStop: boolean | null;
-  /** What a decommission has still to move. */
+  /** The number of extents that decommissioning still has to move. */
   remainingExtents: number | null;
   /** Whether a client's flush need not wait for its disks. */
   asyncWal: boolean;
 }
 
 export interface Cluster {
-  /** No master has a majority, so all of this may be old. */
+  /** There is no quorum, so this status may be outdated. */
   stale: boolean;
-  /** The most urgent first, each with what to do. */
+  /** Most urgent first, each with its remedy. */
   problems: ProblemView[];
   notes: ProblemView[];
   health: string;
@@ -91,12 +91,12 @@ export interface Scrub {
   lastFinished: string | null;
 }
 
-/** By how much an action would change the used space of the pool; negative if it frees some. */
+/** The change in the pool's used space that an action would cause; negative if it frees space. */
 export interface Effect {
   action: 'snapshot' | 'thin-clone' | 'thick-clone' | 'delete';
   immediateBytes: number;
   eventualBytes: number;
-  /** Further, when every extent that it makes shared has been written. */
+  /** The additional space used once every newly shared extent has been written. */
   firstWriteBytes: number;
   refusal: string | null;
 }

@@ -1,11 +1,11 @@
 import { store } from '../store.ts';
 import { merge, refresh } from './live.ts';
 
-/** The server's events, and whether they arrive. */
+/** The server's event stream and its connection state. */
 
 export type Connection = 'connecting' | 'live' | 'lost';
 
-/** What an event may have changed, beside the object that it carries. */
+/** The paths that an event may invalidate, in addition to the object in its payload. */
 const TOUCHED: Record<string, string[]> = {
   pool: ['/systems', '/overview', '/forecasts', '/series'],
   volume: ['/systems', '/overview', '/retention', '/migrations'],
@@ -23,7 +23,7 @@ const connection = store<Connection>('connecting');
 
 export const useConnection = connection.useValue;
 
-/** Listens until what it returns is called. While no events arrive, what is shown is asked for again and again. */
+/** Subscribes to events and returns a function that unsubscribes. Polls while the stream is down. */
 export function listen(): () => void {
   let source: EventSource | undefined;
   let retry: number | undefined;
@@ -44,7 +44,7 @@ export function listen(): () => void {
     source = new EventSource('/api/v1/events');
     source.onopen = () => {
       if (connection.get() === 'lost') {
-        void refresh('/'); // whatever was missed
+        void refresh('/'); // catch up on missed events
       }
       connection.set('live');
     };

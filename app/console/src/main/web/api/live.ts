@@ -2,15 +2,12 @@ import { useCallback, useMemo, useSyncExternalStore } from 'react';
 import type { Problem } from './request.ts';
 import { ask as request } from './request.ts';
 
-/**
- * What the pages show, kept as the server last told it and brought up to date by its events. A page asks for a path;
- * pages that ask for the same one share it.
- */
+/** A cache of server resources, keyed by path, shared between pages and updated by events. */
 
 export interface Resource<T> {
   data: T | undefined;
   problem: Problem | Error | undefined;
-  /** Asks again now. */
+  /** Fetches the resource again. */
   reload: () => Promise<void>;
 }
 
@@ -23,9 +20,9 @@ interface Entry {
   state: State;
   listeners: Set<() => void>;
   asking: Promise<void> | undefined;
-  /** The request that follows the one under way, whose answer may be older than a refresh. */
+  /** The request queued after the one in flight, whose response may predate a refresh. */
   askingAgain: Promise<void> | undefined;
-  /** What events have told since the request under way was sent. Its answer may not know that yet. */
+  /** Updates from events received since the in-flight request was sent. Its response may lack them. */
   edits: ((list: Row[]) => Row[])[];
   isStale: boolean;
 }
@@ -33,7 +30,7 @@ interface Entry {
 const entries = new Map<string, Entry>();
 const NOTHING = { data: undefined, problem: undefined };
 
-/** @param path below /api/v1, or null to ask for nothing yet */
+/** @param path relative to /api/v1, or null to fetch nothing yet */
 export function useResource<T>(path: string | null): Resource<T> {
   const subscribe = useCallback((listener: () => void) => (path === null ? () => undefined : watch(path, listener)), [path]);
   const state = useSyncExternalStore(subscribe, () => (path === null ? NOTHING : entry(path).state));
@@ -41,7 +38,7 @@ export function useResource<T>(path: string | null): Resource<T> {
   return { ...state, data: state.data as T | undefined, reload };
 }
 
-/** Several paths at once. The array stays the same until one of them changes. */
+/** Loads several paths. The array keeps its identity until one of them changes. */
 export function useResources<T>(paths: string[]): State<T>[] {
   const key = paths.join('\n');
   const store = useMemo(() => storeOf(key.split('\n').filter(Boolean)), [key]);
@@ -71,11 +68,11 @@ function watch(path: string, listener: () => void): () => void {
   }
   return () => {
     found.listeners.delete(listener);
-    found.isStale ||= found.listeners.size === 0; // nobody tells it of events any more
+    found.isStale ||= found.listeners.size === 0; // it no longer receives events
   };
 }
 
-/** Asks again for everything shown whose path begins so. */
+/** Reloads all displayed resources whose paths start with one of the prefixes. */
 export async function refresh(...beginnings: string[]): Promise<void> {
   const found = [...entries.values()].filter((each) =>
     beginnings.some((beginning) => each.path.startsWith(beginning)),
@@ -86,12 +83,12 @@ export async function refresh(...beginnings: string[]): Promise<void> {
   await Promise.all(found.filter((each) => each.listeners.size > 0).map(load));
 }
 
-/** Forgets everything: another person may sign in. */
+/** Clears the cache, because another user may sign in. */
 export function forget(): void {
   entries.clear();
 }
 
-/** Puts an object into every list and page that shows it, or takes it out. */
+/** Updates or removes an object in every list and page that shows it. */
 export function merge(lists: string[], key: 'name' | 'id', object: Record<string, unknown>): void {
   const edit = (list: Row[]): Row[] => mergeInto(list, key, object);
   for (const each of lists.flatMap((path) => entries.get(path) ?? [])) {
@@ -104,7 +101,7 @@ export function merge(lists: string[], key: 'name' | 'id', object: Record<string
   }
 }
 
-/** The list with the object changed where it is, added at its end, or gone. */
+/** Returns the list with the object replaced, appended or removed. */
 export function mergeInto(
   list: Record<string, unknown>[],
   key: string,
@@ -134,7 +131,7 @@ function entry(path: string): Entry {
   return found;
 }
 
-/** Ends with the answer to a request that is sent after this call. Only one is under way at a time. */
+/** Resolves once a request sent after this call completes. Only one request is in flight at a time. */
 function load(found: Entry): Promise<void> {
   if (found.asking) {
     found.askingAgain ??= found.asking.then(() => {

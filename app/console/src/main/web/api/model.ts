@@ -1,7 +1,4 @@
-/**
- * What the server answers: the fields of `/api/v1/openapi.json` that the pages show. Sizes are in bytes, times in
- * RFC 3339.
- */
+/** Response types: the fields of `/api/v1/openapi.json` that the pages use. Sizes are in bytes, times in RFC 3339. */
 
 export type Role = 'viewer' | 'operator' | 'administrator';
 
@@ -17,9 +14,9 @@ export interface Session {
 export interface User {
   name: string;
   role: Role;
-  /** Shut out: it cannot sign in. */
+  /** A disabled user cannot sign in. */
   disabled: boolean;
-  /** The address of who vouches for it; null for who has a password here. */
+  /** The URL of the identity provider; null for a user with a local password. */
   provider: string | null;
   createdAt: string;
   lastSeenAt: string | null;
@@ -29,12 +26,12 @@ export interface Token {
   id: string;
   name: string;
   role: Role;
-  /** The paths that it is for; all that the role may if there are none. */
+  /** The paths that the token may access. If empty, only the role limits it. */
   scopes: string[];
   createdAt: string;
   expiresAt: string | null;
   lastUsedAt: string | null;
-  /** Only in the answer that made it. */
+  /** Present only in the creation response. */
   secret?: string;
 }
 
@@ -46,7 +43,7 @@ export interface Export {
   readOnly: boolean;
   connectionCount: number;
   clients: string[];
-  /** All that clients have done since the server started. */
+  /** Cumulative client I/O since the server started. */
   io: Io;
 }
 
@@ -57,7 +54,7 @@ export interface Io {
   writeCount: number;
 }
 
-/** Where the data of a pool lies, from its beginning to its end. */
+/** The distribution of allocated data across a pool. */
 export interface Allocation {
   partSizeBytes: number;
   parts: { usedBytes: number }[];
@@ -66,7 +63,7 @@ export interface Allocation {
 export interface Task {
   id: string;
   title: string;
-  /** As the record has them: `volume.rollback` of `volumes/mail/rollback`. */
+  /** As in the audit log, for example `volume.rollback` on `volumes/mail/rollback`. */
   verb: string;
   object: string;
   state: 'running' | 'done' | 'failed' | 'cancelled';
@@ -81,7 +78,7 @@ export interface Task {
 
 export interface Migration {
   id: string;
-  /** The uuid of the one that moves. */
+  /** The UUID of the volume being migrated. */
   volume: string;
   to: string;
   state: 'copying' | 'paused' | 'finishing' | 'unknown';
@@ -101,10 +98,10 @@ export interface MovedVolume {
   notes: string[];
 }
 
-/** As bad as the worst alert. */
+/** The severity of the worst alert. */
 export type Status = 'ok' | 'warning' | 'critical';
 
-/** The shares in use, 0 to 1, at which alerts begin. */
+/** The usage ratios, from 0 to 1, at which alerts fire. */
 export interface Thresholds {
   warning: number | null;
   critical: number | null;
@@ -115,13 +112,13 @@ export interface System {
   name: string;
   /** Its directory, its ssh host, or `this machine`. */
   location: string;
-  /** What a command on the server needs to know it by its name. */
+  /** The options that a command on the server needs to resolve the system's name. */
   commandOptions: string[];
   /** This server has its pool open, and so knows its exports and its allocation map. */
   served: boolean;
-  /** Those of its pools. */
+  /** The capabilities of its pools. */
   capabilities: string[];
-  /** Whether it answers. */
+  /** Whether the system is reachable. */
   state: 'ok' | 'failing' | 'unknown';
   status: Status;
   problem: string | null;
@@ -135,10 +132,10 @@ export interface System {
 
 interface StorageObject {
   name: string;
-  /** With its pool: vg0/home. */
+  /** Includes the pool, for example vg0/home. */
   path: string;
   uuid: string;
-  /** For display only: what can be done is in `capabilities`. */
+  /** For display only; use `capabilities` to decide which actions are available. */
   kind: string;
   capabilities: string[];
   sizeBytes: number;
@@ -149,7 +146,7 @@ interface StorageObject {
 }
 
 export interface Pool extends StorageObject {
-  /** Whether its volumes take space when they are written. */
+  /** Whether its volumes allocate space on write. */
   thin: boolean;
   usedBytes: number;
   /** In bytes of client data; null unless the other sizes are raw. */
@@ -158,14 +155,14 @@ export interface Pool extends StorageObject {
   metadataUsedBytes: number | null;
   metadataThresholds: Thresholds | null;
   unitBytes: number;
-  /** The sizes of its volumes together, with snapshots and without. */
+  /** The total size of its volumes, with and without snapshots. */
   virtualBytes: number;
   provisionedBytes: number;
   options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;
   volumeOptions: VolumeOption[];
 }
 
-/** An option that the new volumes of a pool take, as its driver declares it. */
+/** A driver-defined option for the new volumes of a pool. */
 export interface VolumeOption {
   name: string;
   description: string;
@@ -186,39 +183,39 @@ export interface Volume extends StorageObject {
   origin: string | null;
   originUuid: string | null;
   usedBytes: number | null;
-  /** What deleting it would free, as counted at `countedAt`. */
+  /** The space that deletion would free, as of `countedAt`. */
   exclusiveBytes: number | null;
   countedAt: string | null;
-  /** Of a snapshot with a store of its own. */
+  /** Set for a snapshot that has its own store. */
   storeSizeBytes: number | null;
   quotaBytes: number | null;
-  /** Where a client reaches it: an NBD URI or a device. */
+  /** The client address: an NBD URI or a device. */
   address: string | null;
   createdAt: string | null;
   tags: string[];
   policy: string | null;
-  /** In whose names it is kept. */
+  /** The names of its holds. */
   holders: string[];
   fileSystem: string | null;
   mountPoint: string | null;
   fileSystemSizeBytes: number | null;
   fileSystemUsedBytes: number | null;
-  /** Whether what an encrypted volume holds can be read now. */
+  /** Whether an encrypted volume is currently unlocked. */
   isUnlocked: boolean | null;
 }
 
-/** Something that was removed and can come back. */
+/** A deleted object that can be restored. */
 export interface TrashItem {
   name: string;
   originalName: string;
   uuid: string;
-  /** What deleting it permanently would free. */
+  /** The space that permanent deletion would free. */
   exclusiveBytes: number | null;
   countedAt: string | null;
   until: string | null;
 }
 
-/** How a change of what a system holds is made: all that is going to happen, before anything does. */
+/** The steps of a storage change, computed before any of them runs. */
 export interface Plan {
   /** The kind of change: `extend-volume`. */
   change: string;
@@ -232,7 +229,7 @@ export interface Plan {
 
 export interface Change {
   plan: Plan;
-  /** The uuids of what was made. */
+  /** The UUIDs of the created objects. */
   created: string[];
 }
 
@@ -240,18 +237,18 @@ export type Severity = 'critical' | 'warning' | 'info';
 
 export interface Overview {
   status: Status;
-  /** Without an alert: a condition that the last evaluation of the rules has not seen. */
+  /** A problem has no alert if it appeared after the last rule evaluation. */
   problems: { severity: Severity; title: string; detail: string; system: string; command: string | null; alert: Alert | null }[];
   capacity: { sizeBytes: number; usedBytes: number; reservedBytes: number; freeBytes: number };
   earliestFull: Forecast | null;
   version: string;
 }
 
-/** How many of each are kept; 0 turns a rule off. */
+/** A retention rule with a snapshot count; 0 disables the rule. */
 export type Bucket = 'last' | 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearly' | 'minKeep';
 export type Retention = Partial<Record<Bucket, number | null>>;
 
-/** @property local the moment in the policy's zone, as its clock shows it */
+/** @property local the wall-clock time in the policy's time zone */
 export interface NextRun {
   scheduled: string;
   due: string;
@@ -267,9 +264,9 @@ export interface Policy {
   jitterSeconds: number;
   retention: Retention;
   volumes: string[];
-  /** Without a result while it is under way. */
+  /** The result is null while the run is in progress. */
   lastRun: { at: string; result: string | null; reason: string | null; system: string } | null;
-  /** Everything up to then is on the target too; nothing yet without it. */
+  /** The time up to which each target is current; unset if nothing has been replicated yet. */
   copies: { system: string; target: string; pool: string | null; upTo: string | null }[];
   next: NextRun[];
 }
@@ -277,7 +274,7 @@ export interface Policy {
 export interface PolicyPreview {
   next: NextRun[];
   calendar: { date: string; kept: { at: string; until: string | null; reasons: string[] }[] }[];
-  /** From when on the calendar knows nothing; null if it is complete. */
+  /** The time at which the calendar is cut off; null if it is complete. */
   truncatedAt: string | null;
 }
 
@@ -289,7 +286,7 @@ export interface RunLine {
   reason: string | null;
 }
 
-/** Something that is wrong. `title` and `detail` are English; other languages use the code and the arguments. */
+/** A problem. `title` and `detail` are English; other languages use the code and the arguments. */
 export interface ProblemView {
   code: string;
   arguments: Record<string, string>;
@@ -311,22 +308,22 @@ export interface Alert {
   rule: string;
   state: 'pending' | 'firing' | 'resolved';
   severity: Severity;
-  /** What its condition amounts to now; `state` follows after the hold time. */
+  /** The current severity of the condition; `state` follows after the hold time. */
   status: Status;
   system: string;
-  /** The uuid of the pool or volume that it is about. */
+  /** The UUID of the affected pool or volume. */
   subject: string | null;
   object: string;
   detail: string;
   remedies: Remedy[];
   since: string;
   silencedBy: string | null;
-  /** What the rule looks at: a share of 1, seconds, or a number; null when that has no end. */
+  /** The value that the rule evaluates: a ratio, seconds or a count; null if infinite. */
   value: number | null;
   labels: Record<string, string>;
 }
 
-/** What a button of an alert does. */
+/** An action offered as a button on an alert. */
 export interface Remedy {
   id: string;
   action: 'grow' | 'extend' | 'trim' | 'delete' | 'run' | 'fix';
@@ -350,7 +347,7 @@ export interface Silence {
   author: string;
   comment: string;
   isActive: boolean;
-  /** Written in the configuration, and ended there. */
+  /** Defined in the configuration, and removable only there. */
   isConfigured: boolean;
 }
 
@@ -367,7 +364,7 @@ export interface Forecast {
   fullTo: string | null;
   confidence: string;
   backTestError: number | null;
-  /** Something extends it in time. */
+  /** Whether auto-extend will prevent it from filling up. */
   isAverted: boolean;
 }
 

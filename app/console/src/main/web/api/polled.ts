@@ -4,7 +4,7 @@ import { useResource } from './live.ts';
 
 const POLL_MILLIS = 2_000;
 
-/** A resource of which no event tells: it is asked for again while the user can see it. */
+/** Polls a resource that has no events while the page is visible. */
 export function usePolled<T>(path: string): Resource<T> {
   const resource = useResource<T>(path);
   const { reload } = resource;

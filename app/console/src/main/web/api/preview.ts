@@ -5,17 +5,17 @@ import { change } from './request.ts';
 const TYPING_MILLIS = 300;
 
 interface Known<T> {
-  /** The last one, which stays through typing and failures. */
+  /** The latest response, retained during typing and after failures. */
   answer?: T;
-  /** The body that it answers. */
+  /** The request body that produced the response. */
   asked?: unknown;
   problem?: Error;
 }
 
 /**
- * Asks a question that changes nothing, such as a dry run, whenever typing pauses. The answer to an outdated question is dropped.
+ * Sends a read-only request, such as a dry run, whenever typing pauses. Outdated responses are dropped.
  *
- * @param path below /api/v1, or null to ask nothing
+ * @param path relative to /api/v1, or null to send nothing
  */
 export function usePreview<T>(method: Method, path: string | null, body?: unknown) {
   const [round, setRound] = useState(0);

@@ -1,10 +1,10 @@
 import type { Task } from './model.ts';
 
-/** What the server refused or could not do, in its own words: what happened, to what, and what to do. */
+/** An error response from the server, with its cause, subject and remedy. */
 export class Problem extends Error {
   readonly status: number;
   readonly title: string;
-  /** Empty if something other than the server answered. */
+  /** Empty if the response did not come from the server. */
   readonly code: string;
 
   constructor(status: number, title: string, detail: string, code = '') {
@@ -16,12 +16,12 @@ export class Problem extends Error {
   }
 }
 
-/** The failure of a task, as that of a request. */
+/** Converts a task failure to a request error. */
 export function problemOf({ status, title, detail, code }: NonNullable<Task['problem']>): Problem {
   return new Problem(status, title, detail, code);
 }
 
-/** The server could not be asked at all. */
+/** The server could not be reached. */
 export class Unreachable extends Error {
   override name = 'Unreachable';
 }
@@ -29,7 +29,7 @@ export class Unreachable extends Error {
 let csrf = '';
 let whenSignedOut = (): void => undefined;
 
-/** From now on changes carry this, which another site's page cannot know. */
+/** Sets the CSRF token that is sent with every change. */
 export function signWith(value: string): void {
   csrf = value;
 }
@@ -48,7 +48,7 @@ export interface Answer<T> {
 
 interface Options {
   ifMatch?: string | null;
-  /** Answered at once with a task when it takes long. */
+  /** Lets the server respond immediately with a task for a long operation. */
   mayTakeLong?: boolean;
 }
 
@@ -56,12 +56,12 @@ export async function get<T>(path: string): Promise<T> {
   return (await ask<T>('GET', path)).body;
 }
 
-/** Changes something, once: a repetition after a lost answer finds what the first one did. */
+/** Sends an idempotent change: a retry after a lost response returns the original result. */
 export async function change<T>(method: Method, path: string, body?: unknown): Promise<T> {
   return (await ask<T>(method, path, body)).body;
 }
 
-/** Begins what may take long: a task, unless it is done already. */
+/** Starts a potentially long operation. Returns a task unless it has already completed. */
 export async function begin(method: Method, path: string, body?: unknown): Promise<Task | null> {
   const answer = await ask<Task>(method, path, body, { mayTakeLong: true });
   return answer.status === 202 ? answer.body : null;
@@ -108,7 +108,7 @@ async function send(method: string, path: string, body: unknown, options: Option
     throw new Unreachable(String(failure));
   }
   if (!response.ok) {
-    // A late answer to the session before must not end that of whoever has signed in since.
+    // A late response from the previous session must not end the current one.
     if (response.status === 401 && path !== '/session' && session === csrf) {
       whenSignedOut();
     }
@@ -123,7 +123,7 @@ async function problem(response: Response): Promise<Problem> {
     const { title, detail, code } = JSON.parse(text) as { title?: string; detail?: string; code?: string };
     return new Problem(response.status, title ?? response.statusText, detail ?? text, code);
   } catch {
-    // Something before the server answered, such as a proxy: what it said is all there is to show.
+    // The response came from an intermediary such as a proxy, so there are no further details.
     return new Problem(response.status, response.statusText, text.slice(0, 300));
   }
 }

@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { useMessages } from '../messages/index.ts';
 import { Failure } from './page.tsx';
 
-/** Runs what a button does, and tells whether that is under way and how it has failed. */
+/** Runs a button's action and tracks its progress and error. */
 export function useAction(firstProblem: Error | null = null) {
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState(firstProblem);
@@ -18,12 +18,12 @@ export function useAction(firstProblem: Error | null = null) {
 
 export interface ButtonProps {
   label: string;
-  /** What it is for, where several such buttons stand on a page. */
+  /** The action's target, which distinguishes similar buttons on a page. */
   of?: string;
   style?: 'primary' | 'dangerous' | 'plain' | undefined;
 }
 
-/** A button that acts without a dialog. It cannot be pressed twice, and a failure is shown beside it. */
+/** A button that acts without a dialog. It prevents double submission and shows errors inline. */
 export function Action({ label, of, style, onDo }: ButtonProps & { onDo: () => Promise<unknown> }) {
   const { t } = useMessages();
   const { run, isBusy, failure } = useAction();

@@ -4,7 +4,7 @@ import { useMessages } from '../messages/index.ts';
 
 const COLUMNS = 64;
 
-/** A pool's data from its beginning to its end, a cell for each part, as full as that is. */
+/** Shows a pool's data space as a grid, with each cell filled according to its usage. */
 export function AllocationMap({ of }: { of: Allocation }) {
   const { t } = useMessages();
   const rows = Math.ceil(of.parts.length / COLUMNS);
@@ -21,7 +21,7 @@ export function AllocationMap({ of }: { of: Allocation }) {
           const bottom = Math.floor(place / COLUMNS) + 0.94;
           const height = 0.88 * Math.min(1, part.usedBytes / of.partSizeBytes);
           return (
-            // A part is where it is.
+            // Cells are never reordered.
             // oxlint-disable-next-line react/no-array-index-key
             <g key={place}>
               <rect className="free" x={x} y={bottom - 0.88} width={0.88} height={0.88} />

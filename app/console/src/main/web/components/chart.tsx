@@ -14,19 +14,19 @@ interface Line {
 interface ChartProps {
   label: string;
   lines: Line[];
-  /** What may come, as a band. */
+  /** The forecast, drawn as a band. */
   forecast?: Series['forecast'];
-  /** A level not to be reached. */
+  /** A limit, drawn as a line. */
   limit?: { label: string; value: number } | undefined;
   unit?: 'bytes' | 'bytes/s' | 'count';
   height?: number;
-  /** Of what has neither a forecast nor a limit. */
+  /** Applies to charts without a forecast or a limit. */
   hasLegend?: boolean;
-  /** The seconds since 1970 at both ends; without it, those of the values. */
+  /** The time range in epoch seconds; defaults to the range of the data. */
   span?: [number, number] | undefined;
 }
 
-/** Values over time. The canvas is for the eye; the same in words is in its label. */
+/** A time series chart. Its label is the text alternative for the canvas. */
 export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend, span }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const light = useTheme();
@@ -85,7 +85,7 @@ function written(value: number, unit: string): string {
   return unit === 'count' ? String(Math.round(value)) : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
 }
 
-/** All times of all lines in one column, as uPlot wants them: times, the lines, low, middle, high, the limit. */
+/** Aligns all series on one time column, as uPlot requires: times, lines, low, middle, high, limit. */
 export function table(
   lines: Line[],
   forecast: Series['forecast'],
@@ -190,7 +190,7 @@ function options(
   };
 }
 
-/** Says beside the pointer what there was, or may be, at that time. */
+/** Shows a tooltip with the measured or forecast values at the pointer. */
 function tip(language: string, unit: string): UPlot.Plugin {
   const box = document.createElement('div');
   box.className = 'chart-tip';

@@ -16,7 +16,7 @@ interface OpenerProps extends ButtonProps {
   dialog: (onClose: () => void) => ReactNode;
 }
 
-/** A button that opens a dialog. Viewers change nothing, so they do not see it unless it `needs` no more. */
+/** A button that opens a dialog. It is hidden from viewers unless `needs` allows that role. */
 export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerProps) {
   const [isOpen, setOpen] = useState(false);
   return (
@@ -33,18 +33,18 @@ export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerP
 
 interface DialogProps extends Closing {
   title: string;
-  /** What the button that does it says. */
+  /** The label of the submit button. */
   action: string;
   children: ReactNode;
-  /** The name of what will be lost. It has to be typed, so that nobody destroys a thing by habit. */
+  /** The name that the user must type to confirm a destructive action. */
   confirm?: string | undefined;
   isReady?: boolean;
   isWide?: boolean;
-  /** Done when what it returns is; what it throws is shown here. */
+  /** Runs the action. The dialog awaits the promise and displays any error. */
   onDo: () => Promise<unknown>;
 }
 
-/** Asks before something is done, and stays when it could not be. */
+/** A confirmation dialog that stays open if the action fails. */
 export function Dialog(props: DialogProps) {
   const { title, action, children, confirm, isReady = true, isWide, onDo, onClose } = props;
   const { t } = useMessages();
@@ -56,7 +56,7 @@ export function Dialog(props: DialogProps) {
   useLayoutEffect(() => {
     const shown = dialog.current;
     shown?.showModal();
-    return () => shown?.close(); // which gives the focus back to whatever opened it
+    return () => shown?.close(); // returns the focus to the opener
   }, []);
 
   const submit = (event: FormEvent): void => {
@@ -64,13 +64,13 @@ export function Dialog(props: DialogProps) {
     run(() => onDo().then(onClose));
   };
 
-  // Outside the list or header of its button, whose styles it must not inherit.
+  // Use a portal so that the dialog does not inherit styles from its button's container.
   return createPortal(
     <dialog
       ref={dialog}
       aria-labelledby={titleId}
       className={isWide ? 'wide' : ''}
-      // While one develops, React closes and opens it once more: nobody has closed what is open.
+      // In development, React closes and reopens the dialog. Ignore the event if it is still open.
       onClose={() => {
         if (dialog.current?.open === false) {
           onClose();
@@ -138,9 +138,9 @@ export function TextField({ label, hint, error, onChange, ...input }: InputProps
 }
 
 /**
- * A value that is no longer among the choices shows as none: a browser would show the first in its place.
+ * A select field. A value that is no longer a choice shows as empty; a browser would show the first choice.
  *
- * @param of each value with its label
+ * @param of the values and their labels
  */
 export function Choice<T extends string | number>({ value, onChange, of, ...field }: InputProps<T> & { of: [T, string][] }) {
   return (

@@ -13,12 +13,12 @@ import { Failure } from './page.tsx';
 
 type Counting = Pick<Located<Volume>, 'system' | 'uuid'>;
 
-/** Counting reads the metadata of each volume, so only a few are counted unasked. */
+/** Counting reads each volume's metadata, so it is automatic only up to this many volumes. */
 const FEW = 100;
 
 /**
- * How old the count of what deleting would free is, with a button to count now. What this server has open is counted
- * when it is shown; other hosts are not kept busy by those who only look.
+ * Shows the age of the exclusive space count, with a button to recount. Pools that this server has open are counted
+ * on display; other hosts only on request, to avoid loading them.
  */
 export function ExclusiveSpaceStatus({ volumes, children }: { volumes: (Counting & Pick<Volume, 'countedAt'>)[]; children?: string }) {
   const { t, language } = useMessages();
@@ -50,7 +50,7 @@ export function wouldFree({ exclusiveBytes }: Pick<Volume, 'exclusiveBytes'>, t:
 async function count(volumes: Counting[]): Promise<void> {
   await Promise.all(
     [...grouped(volumes, ({ system }) => system)].map(async ([system, some]) => {
-      // None means all: a long list of uuids would not fit into a request.
+      // An empty list means all volumes; a long list of UUIDs would exceed the request limit.
       await change('POST', at(system, 'usage'), { volumes: some.length > FEW ? [] : some.map(({ uuid }) => uuid) });
       await refresh(at(system));
     }),

@@ -6,7 +6,7 @@ import { useMessages } from '../messages/index.ts';
 import { Chart } from './chart.tsx';
 import { Section } from './page.tsx';
 
-/** When each part of something is full, as far as that is foreseen: its data, its metadata, its file system. */
+/** Shows the available forecasts for an object's data, metadata and file system. */
 export function ForecastCharts({ uuid }: { uuid: string }) {
   const { t } = useMessages();
   const all = useResource<Forecast[]>('/forecasts').data;
@@ -48,7 +48,7 @@ const DAY_MILLIS = 86_400_000;
 const WEEK_DAYS = 7;
 const MOST_WEEKS = 26;
 
-/** So much of the past that what is shown ahead, which is half as long, reaches the day when it should be full. */
+/** Chooses enough history that the forecast range, which is half as long, includes the expected full date. */
 export function since(forecast: Forecast, now: number): string {
   const full = forecast.fullTo ?? forecast.fullAt;
   const ahead = full === null ? WEEK_DAYS : (Date.parse(full) - now) / DAY_MILLIS;
@@ -56,7 +56,7 @@ export function since(forecast: Forecast, now: number): string {
   return new Date((Math.floor(now / DAY_MILLIS) - weeks * WEEK_DAYS) * DAY_MILLIS).toISOString();
 }
 
-/** What it held, what it may come to hold, and where it is full. */
+/** Charts past usage, the forecast and the capacity. */
 export function ForecastChart({ of, height = 200 }: { of: Forecast; height?: number }) {
   const [opened] = useState(Date.now);
   const query = new URLSearchParams({
@@ -72,7 +72,7 @@ export function ForecastChart({ of, height = 200 }: { of: Forecast; height?: num
   ) : null;
 }
 
-/** What is measured of that which will be full. */
+/** Returns the metric that a forecast is based on. */
 function measureOf(forecast: Forecast): string {
   return { metadata: 'metadata-used', 'file-system': 'file-system-used' }[forecast.target] ?? 'data-used';
 }
@@ -89,7 +89,7 @@ function FutureChart({ label, series, size, height }: FutureChartProps) {
   const lines = useMemo(() => [{ label: t.used, points: series.points }], [t, series]);
   const limit = useMemo(() => {
     const highest = Math.max(...series.points.map(([, value]) => value), ...series.forecast.map((each) => each[3]));
-    // What is nearly empty would be a line on the ground.
+    // With the limit shown, low usage would be a flat line at the bottom.
     return highest > size / 3 ? { label: t.size, value: size } : undefined;
   }, [t, series, size]);
   return <Chart label={label} lines={lines} forecast={series.forecast} limit={limit} height={height} />;

@@ -16,13 +16,13 @@ interface Rate {
 }
 
 interface LiveIoProps {
-  /** Of the export, below /api/v1. */
+  /** The path of the export, relative to /api/v1. */
   path: string;
-  /** Called when something was written, every few seconds as long as it is. */
+  /** Called every few seconds while writes occur. */
   onWritten: () => unknown;
 }
 
-/** What clients read and write right now, for as long as one looks. */
+/** Shows live client read and write rates. */
 export function LiveIo({ path, onWritten }: LiveIoProps) {
   const { t } = useMessages();
   const [rates, setRates] = useState<Rate[]>([]);
@@ -42,7 +42,7 @@ export function LiveIo({ path, onWritten }: LiveIoProps) {
       }
       before = now;
     };
-    // Who cannot be asked now is asked again; that the server is gone is said above the page.
+    // The next poll retries after a failure. A banner already reports a lost connection.
     const looking = window.setInterval(() => void look().catch(() => undefined), EVERY_MILLIS);
     void look().catch(() => undefined);
     return () => window.clearInterval(looking);
@@ -85,7 +85,7 @@ function RatesChart({ rates, until }: { rates: Rate[]; until: number }) {
   );
 }
 
-/** Bytes a second between two looks; a server that started anew began to count from nothing. */
+/** Returns the bytes per second between two samples. A server restart resets the counters. */
 export function rate(before: { at: number; io: Io }, now: { at: number; io: Io }): Rate {
   const seconds = Math.max(0.001, (now.at - before.at) / 1000);
   const between = (key: 'readBytes' | 'writtenBytes'): number =>

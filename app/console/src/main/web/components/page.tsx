@@ -8,7 +8,7 @@ import { useMessages } from '../messages/index.ts';
 
 interface PageProps {
   title: string;
-  /** What this page is a part of. */
+  /** The parent page. */
   within?: { title: string; href: string };
   about?: ReactNode;
   actions?: ReactNode;
@@ -65,7 +65,7 @@ interface LoadedProps<T> {
   children: (data: T) => ReactNode;
 }
 
-/** Shows what arrived; until then that it is on its way, and if it cannot come, why. */
+/** Renders a resource's data, a loading indicator or an error. */
 export function Loaded<T>({ of, empty, children }: LoadedProps<T>) {
   const { t } = useMessages();
   if (of.data !== undefined) {
@@ -107,7 +107,7 @@ export function Line({ title, about, children }: { title: ReactNode; about: Reac
 interface FailureProps {
   problem: Error;
   retry?: () => unknown;
-  /** What is shown beside it is from before. */
+  /** Whether the data shown with the error is stale. */
   isOld?: boolean;
 }
 
@@ -131,7 +131,7 @@ export function Failure({ problem, retry, isOld = false }: FailureProps) {
   );
 }
 
-/** Nothing here yet, and what to do about it. */
+/** An empty state with a suggested action. */
 export function Empty({ title, about, action }: { title: string; about?: ReactNode; action?: ReactNode }) {
   return (
     <div className="empty">
@@ -144,11 +144,11 @@ export function Empty({ title, about, action }: { title: string; about?: ReactNo
 
 interface BoundaryProps {
   children: ReactNode;
-  /** Shown in place of what has failed; if it is not given, what went wrong. */
+  /** The fallback content; defaults to the error message. */
   instead?: ReactNode;
 }
 
-/** An error in a page is shown on that page, and the rest of the console goes on. */
+/** Confines a rendering error to its page, so that the rest of the console keeps working. */
 export class Boundary extends Component<BoundaryProps, { error: Error | null }> {
   override state: { error: Error | null } = { error: null };
 

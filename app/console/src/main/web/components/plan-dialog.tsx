@@ -11,11 +11,11 @@ import { Dialog } from './dialog.tsx';
 import { Failure } from './page.tsx';
 import { changed, work } from './task.tsx';
 
-/** The one dialog for changes of storage: it shows the server's plan, and applies that plan or nothing. */
+/** The dialog for all storage changes. It shows the server's plan and applies exactly that plan. */
 
 export interface ChangeRequest {
   method: Method;
-  /** Below /api/v1. */
+  /** Relative to /api/v1. */
   path: string;
   query?: Record<string, string>;
   body?: unknown;
@@ -28,16 +28,16 @@ interface PlannedProps extends Closing {
   wish: ChangeRequest | null;
   /** The name that has to be typed, for a change that cannot be undone. */
   confirm?: string | undefined;
-  /** It may take minutes, so it goes on as a task. */
+  /** Whether the change may take minutes and therefore runs as a task. */
   isLong?: boolean;
   children?: ReactNode;
-  /** Called when it is done, with the uuid of what was made; or when its task is under way. */
+  /** Called on completion with the UUID of the created object, or once the task has started. */
   leave?: (uuid: string) => void;
 }
 
 export function PlanDialog({ title, action, wish, confirm, isLong, children, onClose, leave }: PlannedProps) {
   const { t } = useMessages();
-  // A change alters the lists that its wish is made from. That must not start another plan.
+  // A change updates the lists from which its request is built. That must not trigger another plan.
   const [applied, setApplied] = useState<ChangeRequest | null>(null);
   const { plan, runs, problem, askAgain } = useDryRun(applied ?? wish);
   const isOpen = useRef(true);
@@ -59,7 +59,7 @@ export function PlanDialog({ title, action, wish, confirm, isLong, children, onC
         leave?.(done?.created?.[0] ?? '');
       }
     } catch (failure) {
-      // The plan may be out of date, and would be refused for ever.
+      // Plan again, because an outdated plan would be rejected on every retry.
       await changed();
       setApplied(null);
       askAgain();

@@ -8,10 +8,10 @@ export interface Column<T> {
   key: string;
   title: string;
   show: (row: T) => ReactNode;
-  /** What it is sorted by; without it, it is not. */
+  /** The sort key; without it the column is not sortable. */
   by?: (row: T) => string | number;
   isNumber?: boolean;
-  /** Left out where there is no space. */
+  /** Hidden when space is short. */
   isExtra?: boolean;
 }
 
@@ -20,26 +20,26 @@ interface TableProps<T> {
   columns: Column<T>[];
   rows: T[];
   id: (row: T) => string;
-  /** Where a row leads, from its column `name`. */
+  /** The link target of the row's `name` column. */
   href?: (row: T) => string;
   sortedBy?: string;
   isDescending?: boolean;
-  /** What is searched in; without it, nothing is. */
+  /** The searchable text of a row; without it, search is disabled. */
   text?: (row: T) => string;
-  /** One of several on its page: it begins with a few rows. */
+  /** Whether the table shares its page and initially shows only a few rows. */
   isPart?: boolean;
 }
 
 const ROW_PIXELS = 38;
 const SPARE_ROWS = 12;
-/** Fewer are all there, so that a browser finds words in them and prints them. */
+/** Smaller tables are rendered in full, so that browser search and printing work. */
 const ALL_AT_ONCE = 200;
-/** So many are seen at a glance: they need no search, and nothing to unfold them. */
+/** Tables up to this size need no search field or expand button. */
 const FEW = 10;
-/** So many stand on the page as they are, and need no box to scroll in. */
+/** Tables up to this size need no scroll container. */
 const NO_BOX = 20;
 
-/** A table that has only the rows that can be seen, however many there are. */
+/** A virtualized table that renders only the visible rows. */
 export function Table<T>(props: TableProps<T>) {
   const { text, rows, isPart } = props;
   const { t, language } = useMessages();
@@ -71,7 +71,7 @@ export function Table<T>(props: TableProps<T>) {
   );
 }
 
-/** Those in whose text every word is found. */
+/** Returns the rows whose text contains every search term. */
 export function matching<T>(rows: T[], text: (row: T) => string, wanted: string): T[] {
   const words = wanted.toLowerCase().split(/\s+/).filter(Boolean);
   return words.length === 0
@@ -94,7 +94,7 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
   const isWhole = last - first === sorted.length;
 
   return (
-    // A box that scrolls must be reachable for those who have no mouse.
+    // A scroll container must be reachable by keyboard.
     // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
     <div className={`table ${isWhole ? 'whole' : ''} ${sorted.length > NO_BOX ? '' : 'few'}`} ref={box} onScroll={follow} tabIndex={0} role="region" aria-label={label}>
       <table aria-rowcount={sorted.length + 1}>
@@ -151,7 +151,7 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
   );
 }
 
-/** Up and down go from row to row. */
+/** Moves between rows with the up and down arrow keys. */
 function onKey(event: KeyboardEvent<HTMLElement>): void {
   const row = (event.target as Element).closest('tr');
   const next =
@@ -179,7 +179,7 @@ function Spacer({ rows, columns }: { rows: number; columns: number }) {
   ) : null;
 }
 
-/** Sorts by what a column says; what is equal stays as it came. */
+/** Sorts the rows by a column. The sort is stable. */
 export function order<T>(
   rows: T[],
   columns: Column<T>[],
@@ -202,7 +202,7 @@ export function order<T>(
   });
 }
 
-/** Which rows can be seen, and some more on both sides. */
+/** Returns the range of visible rows, with a margin on both sides. */
 function useWindow(box: { current: HTMLDivElement | null }, rows: number) {
   const [seen, setSeen] = useState({ top: 0, height: 1_200 });
   const follow = (): void => {

@@ -11,7 +11,7 @@ import { useMessages } from '../messages/index.ts';
 import { Action } from './action.tsx';
 import { Failure } from './page.tsx';
 
-/** The ids of the tasks that were started on this page and go on in the background. */
+/** The IDs of the background tasks started from this page. */
 const begun = store<string[]>([]);
 
 const dismiss = (id: string): void => begun.set(begun.get().filter((each) => each !== id));
@@ -19,8 +19,8 @@ const dismiss = (id: string): void => begun.set(begun.get().filter((each) => eac
 const START_MILLIS = 150;
 
 /**
- * Starts a change that may take long, and waits until it reports progress or ends. So a refusal, such as that of an
- * outdated plan, is thrown to the dialog that can plan again, unless that has been closed.
+ * Starts a long change and waits until it reports progress or ends. A rejection, such as an outdated plan, is
+ * therefore thrown to the dialog if it is still open, so that it can plan again.
  */
 export async function work(method: Method, path: string, body: unknown, isOpen: { current: boolean }): Promise<null> {
   let task = await begin(method, path, body);
@@ -37,7 +37,7 @@ export async function work(method: Method, path: string, body: unknown, isOpen: 
   return null;
 }
 
-/** Loads everything again that a change of storage may touch. */
+/** Reloads all resources that a storage change may affect. */
 export function changed(): Promise<void> {
   return refresh('/systems', '/overview', '/alerts', '/policies', '/migrations', '/tasks');
 }
@@ -93,12 +93,12 @@ function BegunTask({ id }: { id: string }) {
   );
 }
 
-/** What a cancelled migration leaves behind, which may be that the volume has moved. Nothing else tells it. */
+/** Returns the notes of a canceled migration, which are shown nowhere else. The volume may have moved anyway. */
 function notesOf({ verb, result }: Task): string[] {
   return verb === 'migration.cancel' ? ((result as { notes: string[] } | null)?.notes ?? []) : [];
 }
 
-/** How far a task is, or why and how it has ended. */
+/** Shows the progress or outcome of a task. */
 export function TaskProgress({ task }: { task: Task }) {
   const { t } = useMessages();
   if (task.state === 'running') {

@@ -12,7 +12,7 @@ const DOTS_PER_LANE = 150;
 const TICKS = [0, 1, 2, 3] as const;
 const TWO_DAYS_MILLIS = 172_800_000;
 
-/** A lane for each volume, from the first snapshot of any to now. */
+/** Shows one lane per volume, from the oldest snapshot to now. */
 export function Timeline({ snapshots }: { snapshots: Located<Volume>[] }) {
   const { t, language } = useMessages();
   const dated = snapshots.filter((each) => each.createdAt !== null);

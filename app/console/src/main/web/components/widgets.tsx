@@ -5,7 +5,7 @@ import { ago, bytes, moment, percent } from '../format.ts';
 import { levelOf } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
-/** A moment as people say it, with the exact one behind it; what `none` says when there is none. */
+/** Shows a readable time with the exact timestamp as a tooltip, or `none` if there is no time. */
 export function Time({ at, none = '–' }: { at: string | null | undefined; none?: string }) {
   const { language } = useMessages();
   return at ? (
@@ -19,7 +19,7 @@ export function Time({ at, none = '–' }: { at: string | null | undefined; none
 
 export type Tone = 'good' | 'warning' | 'critical' | 'quiet' | 'busy';
 
-/** A state in a word; its color only repeats what the word says. */
+/** A state label. Its color adds no information beyond the text. */
 export function State({ tone, children }: { tone: Tone; children: ReactNode }) {
   return <span className={`state ${tone}`}>{children}</span>;
 }
@@ -30,7 +30,10 @@ export const TONES: Record<Severity, Tone> = {
   info: 'quiet',
 };
 
-/** The state of a system, pool or volume: as bad as its worst alert, and named after its health if that is the cause. */
+/**
+ * The status of a system, pool or volume: the severity of its worst alert, labeled with its health if that is the
+ * cause.
+ */
 export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
   const { t } = useMessages();
   const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
@@ -65,7 +68,7 @@ export interface Share {
   value: number;
 }
 
-/** Bytes out of bytes as a bar, with its parts named below unless it is small. */
+/** A stacked usage bar, with a legend unless it is small. */
 export function Bar({
   shares,
   whole,
@@ -76,7 +79,7 @@ export function Bar({
   shares: Share[];
   whole: number;
   label: string;
-  /** By which the first share changes its color. */
+  /** The thresholds at which the first segment changes color. */
   thresholds?: Thresholds | null | undefined;
   isSmall?: boolean;
 }) {
@@ -115,7 +118,7 @@ interface Fill {
   thresholds?: Thresholds | null;
 }
 
-/** How full something is, under a heading. */
+/** A usage bar with a heading. */
 export function Filled({ title, used, whole, thresholds }: Fill & { title: string }) {
   const { t } = useMessages();
   const shares = [
@@ -130,7 +133,7 @@ export function Filled({ title, used, whole, thresholds }: Fill & { title: strin
   );
 }
 
-/** How full something is, in a cell of a table. */
+/** A usage bar for a table cell. */
 export function Usage({ label, used, whole, thresholds }: Fill & { label: string }) {
   const { t } = useMessages();
   return (
@@ -141,7 +144,7 @@ export function Usage({ label, used, whole, thresholds }: Fill & { label: string
   );
 }
 
-/** Something to be pasted elsewhere. */
+/** A command with a copy button. */
 export function Command({ text }: { text: string }) {
   const { t } = useMessages();
   const [isCopied, setCopied] = useState(false);
@@ -153,7 +156,7 @@ export function Command({ text }: { text: string }) {
   return (
     <span className="command">
       <code>{text}</code>
-      {/* Over plain HTTP to another machine a browser has no clipboard to write to. */}
+      {/* The clipboard API is unavailable over plain HTTP to a remote host. */}
       {'clipboard' in navigator && (
         <button type="button" onClick={() => void copy()} aria-label={`${t.copy}: ${text}`}>
           {isCopied ? t.copied : t.copy}

@@ -3,7 +3,7 @@ import { useLanguage } from '../settings.ts';
 import { en } from './en.ts';
 import { zh } from './zh.ts';
 
-/** Everything the console says. What one language has and another has not does not compile. */
+/** All console messages. A key that is missing in one language is a compile error. */
 export type Messages = typeof en;
 
 const ALL: Record<Language, Messages> = { en, 'zh-CN': zh };

@@ -147,7 +147,7 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
   );
 }
 
-/** Advice that no button carries out: a sentence, a command, or both. */
+/** A manual remedy step: a sentence, a command or both. */
 function Step({ text, command }: RemedyStep) {
   const endsWithCommand = command !== '' && text.endsWith(command);
   return (

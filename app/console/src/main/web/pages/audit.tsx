@@ -58,7 +58,7 @@ export function AuditPage() {
   );
 }
 
-/** The newest, and older ones as they are asked for. */
+/** Shows the newest records and loads older ones on demand. */
 function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
   const { t } = useMessages();
   const [older, setOlder] = useState<AuditRecord[]>([]);

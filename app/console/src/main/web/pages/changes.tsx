@@ -27,7 +27,7 @@ export function CreateVolume({ onClose }: Closing) {
   const pool = chosen ? pools.find((each) => idOf(each) === chosen) : (pools.find(({ thin }) => thin) ?? pools[0]);
   const sizeBytes = parseBytes(size);
   const declared = pool?.volumeOptions ?? [];
-  // What was chosen for another pool is not sent.
+  // Omit options that were chosen for another pool.
   const given = Object.entries(options).filter(([option, value]) => value && declared.some((each) => each.name === option));
   const body = { name, pool: pool?.uuid, sizeBytes, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
   return (
@@ -68,7 +68,7 @@ export function canSnapshot({ capabilities }: Volume): boolean {
 
 export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
   const { t } = useMessages();
-  // One that is deleted meanwhile stays chosen, and the server says so: no other takes its place.
+  // A concurrently deleted volume stays selected, so the server reports an error instead of using another one.
   const [volume, setVolume] = useState(choices[0]);
   const [typed, setName] = useState<string | null>(null);
   const [percent, setPercent] = useState('20');
@@ -78,7 +78,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
   }
   const name = typed ?? safeOnHost(nameNow(volume.name, now));
   const needsStore = !volume.capabilities.includes('thin-snapshot');
-  // Read-only, as the command takes it: only such a snapshot can be copied.
+  // Read-only, as in the CLI, because only read-only snapshots can be copied.
   const body = { name, origin: volume.uuid, readOnly: true, ...(needsStore ? { storePercent: Number(percent) } : {}) };
   return (
     <PlanDialog
@@ -136,7 +136,7 @@ export function GrowPool({ pool, isMetadata = false, onClose }: Closing & { pool
   );
 }
 
-/** A fifth more, as the server advises. */
+/** Grow by 20%, as the server recommends. */
 const GROWTH = 1.2;
 
 interface GrowProps extends Closing {
@@ -231,8 +231,8 @@ export function Delete({ volume, onClose }: OfVolume) {
 }
 
 /**
- * A choice among snapshots, at first the newest. It is fixed when the dialog opens: a snapshot that a policy takes or deletes
- * meanwhile must not make another one the target.
+ * Selects a snapshot, initially the newest. The selection is fixed when the dialog opens, so that a policy that
+ * creates or deletes snapshots cannot change the target.
  */
 export function useSnapshotChoice<T extends Volume>(label: string, snapshots: T[]) {
   const { language } = useMessages();

@@ -35,7 +35,7 @@ interface Of {
 
 const TABS = ['status', 'buckets', 'files', 'keys'] as const;
 
-/** @param prefix the directory that the tab of files shows */
+/** @param prefix the directory shown in the files tab */
 export function ClusterPage({ system, tab, prefix }: { system: string; tab: string; prefix: string }) {
   const { t } = useMessages();
   const { may } = useSession();
@@ -57,7 +57,7 @@ export function ClusterPage({ system, tab, prefix }: { system: string; tab: stri
   );
 }
 
-/** What needs a person, the space, what heals, and the nodes. */
+/** Shows problems, capacity, repair progress and nodes. */
 function ClusterStatus({ system }: { system: string }) {
   const { t } = useMessages();
   const state = usePolled<Cluster>(at(system, 'cluster'));
@@ -86,7 +86,7 @@ function ClusterStatus({ system }: { system: string }) {
   );
 }
 
-/** The alerts, and what the masters say at this moment: a problem has to last some minutes to become an alert. */
+/** Shows alerts and the masters' current problems, which take several minutes to become alerts. */
 function Problems({ cluster: { problems, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
   const { t, language } = useMessages();
   const [first, ...others] = problems.length > 0 || health === 'ok' ? problems.map((each) => lineOf(each, language)) : [healthReason];

@@ -10,7 +10,7 @@ import { Time } from '../components/widgets.tsx';
 import { useSession } from '../session.tsx';
 import { useMessages } from '../messages/index.ts';
 
-/** The file that everything follows: its text, checked while one types, and all that it ever was. */
+/** The configuration editor, with live validation and version history. */
 export function ConfigurationPart() {
   const { t } = useMessages();
   const { may } = useSession();
@@ -113,7 +113,7 @@ function Save({ text, before, onClose }: Closing & { text: string; before: strin
   );
 }
 
-/** What going back to a version would change; of the one in force, what it has changed. */
+/** Shows the diff of a rollback to a version or, for the current version, the changes that it introduced. */
 function Version({ version, latest, onClose }: Closing & { version: ConfigurationVersion; latest: number }) {
   const { t } = useMessages();
   const isInForce = version.number === latest;
@@ -146,7 +146,7 @@ export function Difference({ text }: { text: string }) {
   return (
     <pre className="diff">
       {text.split('\n').map((line, place) => (
-        // Lines of a difference never move.
+        // Diff lines are never reordered.
         // oxlint-disable-next-line react/no-array-index-key
         <span key={place} className={kinds[line[0] ?? ''] ?? ''}>
           {line}

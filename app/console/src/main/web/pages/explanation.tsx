@@ -10,7 +10,7 @@ import type { Located } from '../storage.ts';
 import { pathOf } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
-/** What a volume with the capability `explain` costs and why, and what would change that. */
+/** Explains the space usage of a volume with the `explain` capability, and the effects of possible actions. */
 
 interface Of {
   volume: Located<Volume>;
@@ -80,10 +80,10 @@ export function SpaceExplanation({ volume }: Of) {
   );
 }
 
-/** For a dialog: what its action would do to the pool. */
+/** Shows the effect of a dialog's action on the pool. */
 export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][] }) {
   const { data, reload } = useExplanation(volume);
-  useEffect(() => void reload(), [reload]); // the page behind it may have asked long ago
+  useEffect(() => void reload(), [reload]); // the page's cached data may be stale
   const effects = data?.effects.filter(({ action }) => actions.includes(action));
   return (
     effects && (

@@ -12,7 +12,7 @@ import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Pools } from './pools.tsx';
 
-/** The systems that the server manages, and whether they answer. */
+/** Lists the managed systems and their reachability. */
 export function HostsPage() {
   const { t } = useMessages();
   return (
@@ -42,7 +42,7 @@ export function Systems() {
   );
 }
 
-/** The figures of a system that never answered are unknown, not zero. */
+/** The values of a system that has never responded are unknown, not zero. */
 function known(show: (system: System) => ReactNode): (system: System) => ReactNode {
   return (system) => (system.lastSeenAt === null ? '–' : show(system));
 }
@@ -56,7 +56,7 @@ function SystemStatus({ system }: { system: System }) {
   );
 }
 
-/** Above a list of all systems: one line for each whose part of it is missing or old. */
+/** Shows a warning above a list for each system whose data is missing or stale. */
 export function UnreachableHosts() {
   const { t } = useMessages();
   return useResource<System[]>('/systems')

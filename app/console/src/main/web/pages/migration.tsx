@@ -15,7 +15,7 @@ import type { Located } from '../storage.ts';
 import { addressOf, commandOn, useStorage, useSystem } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
-/** Moves a volume to another pool while it is in use. All of it is on the volume's page. */
+/** The components of the volume page that migrate a volume in use to another pool. */
 
 interface Of {
   volume: Located<Volume>;
@@ -41,7 +41,7 @@ function Start({ volume, onClose }: Of & Closing) {
   const { t } = useMessages();
   const system = useSystem(volume.system);
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== volume.poolUuid) ?? [];
-  // Data go only where the user has chosen to send them.
+  // No default: the user must choose the destination.
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState(volume.name);
   const pool = pools.find(({ uuid }) => uuid === chosen);
@@ -60,7 +60,7 @@ function Start({ volume, onClose }: Of & Closing) {
   );
 }
 
-/** The migration of a volume while it is under way; afterwards where the volume is, as long as the task is kept. */
+/** Shows a running migration, and afterwards the volume's new location while the task is retained. */
 export function Moving({ volume }: Of) {
   const migration = useMigration(volume);
   const moved = useResource<Task[]>('/tasks?verb=migration.finish&state=done')
@@ -98,7 +98,7 @@ interface EndProps extends Closing {
   name: string;
 }
 
-/** Both ends wait for a copy that is under way, so they are tasks. */
+/** Finishing and canceling both wait for a running transfer, so they run as tasks. */
 function useEnd({ id }: Migration): (how: string) => Promise<void> {
   const isOpen = useRef(true);
   useEffect(() => {

@@ -17,19 +17,19 @@ import { useMessages } from '../messages/index.ts';
 
 interface Of {
   node: ClusterNode;
-  /** Of the node, below /api/v1. */
+  /** The path of the node, relative to /api/v1. */
   path: string;
 }
 
-/** What a node is judged by. */
+/** The inputs that determine a node's status. */
 interface Judged {
-  /** Those of its cluster that fire. */
+  /** The cluster's firing alerts. */
   alerts: Alert[];
-  /** Those of its pool. */
+  /** The pool's thresholds. */
   thresholds: Thresholds | null;
 }
 
-/** Some nodes of a cluster, each with what can be done to it. */
+/** Lists cluster nodes with their actions. */
 export function Nodes({ title, system, nodes, ...judged }: Judged & { title: string; system: string; nodes: ClusterNode[] }) {
   const { t } = useMessages();
   return (
@@ -102,7 +102,7 @@ function NodeActions({ node, path }: Of) {
       {role === 'datanode' && mode !== 'decommissioning' && (
         <Opener label={t.cluster.decommission} of={name} needs="administrator" dialog={asking(t.cluster.decommission, t.cluster.decommissionAbout, post('decommission'))} />
       )}
-      {/* One that still runs would join again. */}
+      {/* A running node would rejoin. */}
       {state === 'down' && (
         <Opener label={t.cluster.remove} of={name} style="dangerous" needs="administrator" dialog={asking(t.cluster.remove, t.cluster.removeAbout[role], remove, name)} />
       )}

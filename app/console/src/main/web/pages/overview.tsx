@@ -49,7 +49,7 @@ export function OverviewPage() {
   );
 }
 
-/** More than a person takes in at a glance. */
+/** The number of problems that can be read at a glance. */
 const MANY = 6;
 
 function ProblemSummary({ overview: { problems, status } }: { overview: Overview }) {
@@ -148,7 +148,7 @@ function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
   );
 }
 
-/** What will be full first, with the button that prevents it. */
+/** Shows the resource that will fill up first, with a remedy button. */
 function Earliest({ forecast }: { forecast: Forecast }) {
   const { t, language } = useMessages();
   const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;

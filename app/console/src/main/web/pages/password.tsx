@@ -7,7 +7,7 @@ import { useMessages } from '../messages/index.ts';
 
 export const MIN_PASSWORD_LENGTH = 12;
 
-/** Changes one's own password, and with it signs out everywhere: whoever knew the old one is out too. */
+/** Changes the current user's password and ends all their sessions, including any opened with a leaked password. */
 export function ChangePassword({ onClose }: Closing) {
   const { t } = useMessages();
   const [current, setCurrent] = useState('');
@@ -20,7 +20,7 @@ export function ChangePassword({ onClose }: Closing) {
       onClose={onClose}
       onDo={async () => {
         await change('PUT', '/session/password', { currentPassword: current, password: next });
-        await refresh('/'); // which leads to signing in
+        await refresh('/'); // leads to the sign-in page
       }}
     >
       <p>{t.password.about}</p>

@@ -52,7 +52,7 @@ function useAlertsOf({ id }: Policy): Alert[] {
   return useActiveAlerts().filter(({ labels }) => labels['policy'] === id);
 }
 
-/** As bad as its worst alert, like every other state. */
+/** Shows the severity of the policy's worst alert. */
 function PolicyStatus({ policy }: { policy: Policy }) {
   const { t } = useMessages();
   const status = statusOf(useAlertsOf(policy));
@@ -75,7 +75,7 @@ function LastRun({ policy }: { policy: Policy }) {
 
 const BUCKETS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minKeep'] as const;
 
-/** Every place where a clock shows something of its own; a browser without a list has what is typed. */
+/** The known time zones. If the browser has no list, the user can still type one. */
 const ZONES = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];
 
 export function PolicyPage({ id }: { id: string }) {
@@ -121,14 +121,14 @@ function Actions({ policy }: { policy: Policy }) {
           <PlanDialog title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
         )}
       />
-      {/* The key closes an open dialog when another user does the same: it would turn into its opposite. */}
+      {/* The key closes an open dialog if another user toggles the policy, which would otherwise invert the action. */}
       <Opener key={turn} label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
       <Opener label={t.policies.remove} style="dangerous" dialog={asking(t.policies.remove, t.policies.removeAbout, remove)} />
     </>
   );
 }
 
-/** What is on the page: as the server has it, and over that what the user has changed and not saved. */
+/** The form state: the server's values overlaid with unsaved edits. */
 interface Draft {
   schedule: string;
   zone: string;
@@ -214,11 +214,11 @@ function Edited({ policy }: { policy: Policy }) {
 
 const PREVIEW_DAYS = 35;
 
-/** What would come of it: when it runs, and what is kept for how long. */
+/** Previews the run times and the retention of a draft. */
 function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
   const { t, language } = useMessages();
   const { answer, asked, problem } = usePreview<PolicyPreview>('POST', '/policies/preview', { schedule, zone, retention, days: PREVIEW_DAYS });
-  // Not the zone that is being typed, which may be none yet.
+  // Do not use the zone being typed, which may be incomplete.
   const preview = answer && { ...answer, zone: (asked as Draft).zone };
   return (
     <>
@@ -250,7 +250,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
   const [chosen, setChosen] = useState<string | null>(null);
   const days = calendarOf(preview);
   const first = days[0];
-  // Weeks begin on Monday, as those of the retention do.
+  // Weeks start on Monday, as in retention rules.
   const before = first ? (new Date(`${first.date}T12:00:00Z`).getUTCDay() + 6) % 7 : 0;
   const month = new Intl.DateTimeFormat(language, { month: 'short', day: 'numeric', timeZone: 'UTC' });
   const name = new Intl.DateTimeFormat(language, { weekday: 'short', timeZone: 'UTC' });
@@ -301,7 +301,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
 const A_WEEK = 7;
 const A_MONTH = 31;
 
-/** The longer it is kept, the stronger its color. */
+/** Longer retention gets a stronger color. */
 function howLong({ kept, longestDays }: CalendarDay): string {
   if (kept.length === 0) {
     return '';
@@ -313,7 +313,7 @@ function howLong({ kept, longestDays }: CalendarDay): string {
       : 'kept months';
 }
 
-/** Hourly, daily or weekly; cron only for those who ask for it. */
+/** Offers hourly, daily and weekly presets, with cron as an advanced option. */
 function ScheduleField({ value, onChange }: { value: string; onChange: (schedule: string) => void }) {
   const { t } = useMessages();
   const [wantsCron, setWantsCron] = useState(false);
@@ -330,10 +330,10 @@ function ScheduleField({ value, onChange }: { value: string; onChange: (schedule
   );
 }
 
-/** A day of hours, a week of days, a month of weeks. */
+/** The default retention: hourly snapshots for a day, daily for a week, weekly for a month. */
 const USUALLY_KEPT: Record<string, string> = { '@hourly': '24', '@daily': '7', '@weekly': '4' };
 
-/** @param volume the one that it is for; without it, the dialog asks */
+/** @param volume the policy's volume; if omitted, the dialog asks for one */
 export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<Volume> }) {
   const { t } = useMessages();
   const systems = useResource<System[]>('/systems').data ?? [];

@@ -88,7 +88,7 @@ export function PoolPage({ system, id }: { system: string; id: string }) {
   );
 }
 
-/** A pool that takes devices grows by them, not to a size. */
+/** A device-backed pool is extended by adding devices rather than by setting a size. */
 export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; isMetadata?: boolean }) {
   const { t } = useMessages();
   return (

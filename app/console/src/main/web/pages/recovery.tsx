@@ -13,7 +13,7 @@ import { useSnapshotChoice } from './changes.tsx';
 
 interface RecoveryProps {
   system: System;
-  /** Of one volume, the newest first. */
+  /** The snapshots of one volume, newest first. */
   snapshots: Located<Volume>[];
 }
 
@@ -22,7 +22,10 @@ const restoreCommand = (system: System, snapshot: Volume, path: string): string 
 
 const copyCommand = (system: System, snapshot: Volume): string => commandOn(system, `lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`);
 
-/** Gets a file back or copies a snapshot. The commands reach what the server must not: any directory, disk or ssh host. */
+/**
+ * Restores a file or copies a snapshot. The commands shown can reach any directory, disk or SSH host; the server
+ * must not.
+ */
 export function Recovery(props: RecoveryProps) {
   const { t } = useMessages();
   const [newest] = props.snapshots;
@@ -69,7 +72,7 @@ function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
   const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== snapshot?.poolUuid) ?? [];
-  // Data go only where the user has chosen to send them.
+  // No default: the user must choose the destination.
   const [chosen, setChosen] = useState('');
   const pool = pools.find(({ uuid }) => uuid === chosen);
   return (

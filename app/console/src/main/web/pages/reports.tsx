@@ -10,10 +10,10 @@ import { Time } from '../components/widgets.tsx';
 import { to } from '../router.tsx';
 import { useMessages } from '../messages/index.ts';
 
-/** What a report is called that no schedule has made. */
+/** The name of an on-demand report. */
 const BY_HAND = 'now';
 
-/** Everything of every host on one page, for people who were not there. */
+/** Lists the reports, each a one-page summary of all hosts. */
 export function ReportsPage() {
   const { t, language } = useMessages();
   const reports = useResource<Report[]>('/reports');

@@ -16,7 +16,7 @@ import { useMessages } from '../messages/index.ts';
 
 const RESULTS: Record<string, Tone> = { done: 'good', refused: 'warning', failed: 'critical' };
 
-/** Why a snapshot stays, who wants it to, and whether it can be read. */
+/** Shows a snapshot's retention reasons, holds and verification status. */
 export function RetentionSection({ snapshot }: { snapshot: Located<Volume> }) {
   const { t } = useMessages();
   const { may } = useSession();

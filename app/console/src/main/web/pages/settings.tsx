@@ -76,7 +76,6 @@ function UserLine({ user }: { user: User }) {
   );
 }
 
-/** Deletes a user or a token, once its name is typed. */
 /** A button that deletes the resource at `path` once its name is typed, and reloads its list. */
 export function DeleteButton({ name, path, title, loss }: { name: string; path: string; title: string; loss: string }) {
   const { t } = useMessages();
@@ -89,7 +88,7 @@ export function DeleteButton({ name, path, title, loss }: { name: string; path: 
   return <Opener label={t.delete} of={name} style="dangerous" dialog={dialog} />;
 }
 
-/** @param isFirst it is for the owner, who must be able to come back and manage the rest */
+/** @param isFirst whether this is the owner's account, which must be able to manage the other users */
 export function NewUser({ isFirst }: { isFirst: boolean }) {
   const { t } = useMessages();
   return <Opener label={t.settings.addUser} style="primary" dialog={(onClose) => <UserDialog isFirst={isFirst} onClose={onClose} />} />;

@@ -15,7 +15,7 @@ const STATES: Record<Task['state'], Tone> = {
   cancelled: 'quiet',
 };
 
-/** What takes long, as it goes, and how it ended. */
+/** Lists long-running tasks with their progress and outcome. */
 export function TasksPage() {
   const { t } = useMessages();
   const tasks = useResource<Task[]>('/tasks');

@@ -8,7 +8,7 @@ import type { Located } from '../storage.ts';
 import { at, useStorage } from '../storage.ts';
 import { useMessages } from '../messages/index.ts';
 
-/** What was deleted on any system and can come back. */
+/** Lists the restorable deleted objects of all systems. */
 export function TrashPage() {
   const { t } = useMessages();
   const trash = useStorage('trash');

@@ -28,12 +28,12 @@ interface Of {
   volume: Located<Volume>;
 }
 
-/** A volume or snapshot of any system: its state, its cost, how to reach it, and what its capabilities allow. */
+/** Shows a volume or snapshot: its state, space usage, address and available actions. */
 export function VolumePage({ system, id, what }: { system: string; id: string; what: 'volumes' | 'snapshots' }) {
   const { t } = useMessages();
   const lists = { volumes: useStorage('volumes', system), snapshots: useStorage('snapshots', system) };
   const all = [...(lists.volumes.data ?? []), ...(lists.snapshots.data ?? [])];
-  // Once it is found it is followed by its uuid, also through a rename.
+  // Track the volume by UUID once found, so that the page survives a rename.
   const [uuid, setUuid] = useState<string | null>(null);
   const volume = find(lists[what].data, uuid ?? id);
   if (volume && uuid === null) {
@@ -111,7 +111,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   );
 }
 
-/** Measured against the pool: a thin size says little of what a volume costs. */
+/** Shows usage relative to the pool, because a thin volume's size says little about its usage. */
 function Space({ volume, others }: Of & { others: number }) {
   const { t } = useMessages();
   const pool = find(useStorage('pools', volume.system).data, volume.poolUuid);
@@ -140,7 +140,7 @@ function Space({ volume, others }: Of & { others: number }) {
           />
         </>
       )}
-      {/* A write or a new snapshot changes what it holds alone. */}
+      {/* A write or a new snapshot changes the exclusive space. */}
       <ExclusiveSpaceStatus key={`${taken} ${others}`} volumes={[volume]}>
         {wouldFree(volume, t)}
       </ExclusiveSpaceStatus>
@@ -200,7 +200,7 @@ function Access({ volume, system }: Of & { system: System }) {
 
 const reload = (): Promise<void> => refresh('/systems/');
 
-/** Reads and writes of the last day, as often as the system is polled. */
+/** Charts the last day's reads and writes at the poll interval. */
 function Traffic({ volume: { system, uuid } }: Of) {
   const { t } = useMessages();
   const [from] = useState(() => new Date(Date.now() - 86_400_000).toISOString());

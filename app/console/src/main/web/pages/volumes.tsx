@@ -32,7 +32,7 @@ export function NewVolume() {
   return <Opener label={t.volumes.create} style="primary" dialog={(onClose) => <CreateVolume onClose={onClose} />} />;
 }
 
-/** The snapshots of all systems, in time and in one list. */
+/** Shows the snapshots of all systems as a timeline and a list. */
 export function SnapshotsPage() {
   const { t } = useMessages();
   const snapshots = useStorage('snapshots');
@@ -64,7 +64,7 @@ export function NewSnapshot() {
 interface VolumesProps {
   volumes: Located<Volume>[];
   isSnapshots?: boolean;
-  /** On the page of a pool: the largest first, and only a few at once. */
+  /** Set on a pool page, which initially shows only the largest volumes. */
   isPart?: boolean;
 }
 
@@ -75,7 +75,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
   for (const { name } of volumes) {
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
-  // Narrow screens hide the origin, which tells snapshots of one name apart.
+  // Narrow screens hide the origin column, which distinguishes snapshots with the same name.
   const nameOf = ({ name, path }: Volume): string => (counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1));
   const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
   const columns: (Column<Located<Volume>> | false)[] = [
@@ -128,12 +128,12 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
   );
 }
 
-/** What it takes of its pool, shared blocks included. */
+/** Returns the pool space that a volume uses, including shared blocks. */
 export function takenBytes(volume: Volume): number {
   return volume.storeSizeBytes ?? volume.usedBytes ?? volume.sizeBytes;
 }
 
-/** What can run full in it: the store of a snapshot, or a mounted file system. */
+/** Returns the usage of a volume's snapshot store or mounted file system. */
 export function fillOf(volume: Volume): { used: number; whole: number } | null {
   const [used, whole] =
     volume.storeSizeBytes === null ? [volume.fileSystemUsedBytes, volume.fileSystemSizeBytes] : [volume.usedBytes, volume.storeSizeBytes];

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Files that are not the pool they should be: one clear line, an exit code, nothing changed.
+/// Tests invalid pool files: each command prints a one-line error, sets the exit code and changes
+/// nothing.
 class BadPoolTest {
   private static final int VERSION_OFFSET = 40;
   private static final int INCOMPAT_OFFSET = 360;
@@ -64,7 +65,7 @@ class BadPoolTest {
     assertThat(outcome.exitCode()).isEqualTo(exitCode);
   }
 
-  /// Every file, the catalog among them, with what is in it.
+  /// Returns the contents of every file, including the catalog.
   private static Map<String, String> onDisk(Path directory) throws IOException {
     var content = new TreeMap<String, String>();
     try (var all = Files.list(directory)) {
@@ -81,7 +82,7 @@ class BadPoolTest {
     return checksum.getValue();
   }
 
-  /// Changes the superblock and gives it the right checksum again.
+  /// Modifies the superblock and recomputes its checksum.
   private void rewrite(int offset, int value) throws IOException {
     try (var file = new RandomAccessFile(metadata.toFile(), "rw")) {
       var block = new byte[4096];

@@ -30,7 +30,7 @@ public final class CommandLineFixture {
     this.directory = directory;
   }
 
-  /// How a command ended.
+  /// The exit code and output of a command.
   record Outcome(int exitCode, String out, String err) {}
 
   /// Runs a command on the pool of the directory.
@@ -38,7 +38,7 @@ public final class CommandLineFixture {
     return run(null, withDirectory(words));
   }
 
-  /// Runs a command with a person at the terminal who gives this answer.
+  /// Runs a command interactively and enters `answer` at the prompt.
   Outcome answering(String answer, String... words) {
     return run(answer, withDirectory(words));
   }
@@ -49,7 +49,8 @@ public final class CommandLineFixture {
     return all.toArray(String[]::new);
   }
 
-  /// What a JSON document holds besides its version: its fields, or its items if it is a list.
+  /// Returns the payload of a JSON document without its version: the fields, or the items of a
+  /// list.
   public static Object content(String json) throws IOException {
     var document = (Map<?, ?>) Json.read(json.getBytes(StandardCharsets.UTF_8));
     assertThat(document.get("apiVersion")).isEqualTo("lumeo/v1");

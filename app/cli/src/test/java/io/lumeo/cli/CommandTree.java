@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/// All commands but `up`, as picocli has them: a test that goes over them meets those that are made
-/// tomorrow.
+/// The picocli model of all commands except `up`. Tests that iterate over it cover new commands
+/// automatically.
 final class CommandTree {
   final CliConsole console;
   final List<SubcommandDefinition> entries;
@@ -40,7 +40,7 @@ final class CommandTree {
             state -> {
               throw new AssertionError("no agent is started here");
             });
-    // Only for the completion is every command made.
+    // Only the completion command instantiates all subcommands.
     root = LumeoCommand.commandLine(console, entries, "completion");
   }
 
@@ -58,8 +58,8 @@ final class CommandTree {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /// Those of them that are tried on a pool's files; the tests of hosts and of operations try the
-  /// rest.
+  /// Returns the matching commands that operate on pool files. The host and operations tests cover
+  /// the rest.
   Set<String> ofPools(String... options) {
     var commands = having(options);
     commands.retainAll(having("--catalog"));

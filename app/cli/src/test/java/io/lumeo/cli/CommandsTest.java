@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/// The commands on a pool that no server serves.
+/// Tests the commands on an offline pool.
 class CommandsTest {
   @TempDir Path directory;
 
@@ -54,7 +54,7 @@ class CommandsTest {
     return ends(ExitCode.OK, words);
   }
 
-  /// A dry run that has found something to do.
+  /// Runs a dry run that must report pending changes.
   private Outcome would(String... words) {
     return ends(ExitCode.WOULD_CHANGE, words);
   }
@@ -825,7 +825,7 @@ class CommandsTest {
     assertThat(lines).hasSize(2);
   }
 
-  /// Read by a parser that others wrote.
+  /// Uses a third-party parser.
   @Test
   void yamlSaysWhatJsonSays() throws IOException {
     ok("volume", "create", "v", "1G", "--tag", "no");
@@ -861,7 +861,7 @@ class CommandsTest {
     assertThat(completed(script, "lumeo volume delete --y")).containsExactly("--yes");
   }
 
-  /// What bash makes of it when TAB is pressed after the line.
+  /// Returns the completions that bash offers for the line.
   private static List<String> completed(Path script, String line) {
     var press =
         """

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every command about a host that destroys asks. A new one is missing here until it has its line.
+/// Verifies that every destructive host command asks for confirmation. New commands must be added
+/// here.
 class HostConfirmationTest {
   private static final Set<String> ASKING =
       Set.of(
@@ -90,11 +91,11 @@ class HostConfirmationTest {
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
     known.addAll(List.of("bucket delete", "bucket prune")); // BucketBackupIT sees them ask
-    known.add("migration cancel"); // MigrationCommandsTest sees it ask
-    known.add("access-key revoke"); // needs a cluster: S3ClientsIT sees it ask
-    known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
-    known.add("cluster revoke"); // the same
-    known.add("cluster salvage"); // the same
+    known.add("migration cancel"); // covered by MigrationCommandsTest
+    known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
+    known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest
+    known.add("cluster revoke"); // likewise
+    known.add("cluster salvage"); // likewise
     known.addAll(
         List.of(
             "cluster restore", "cluster discard", "cluster recover-files")); // ClusterBackupTest
@@ -164,7 +165,7 @@ class HostConfirmationTest {
     assertThat((List<?>) lumeo.json("config history")).hasSize(2);
   }
 
-  /// The guard comes before the question, and the simulated pool is active.
+  /// Validation precedes the prompt, and the simulated pool is active.
   @Test
   void aPoolInUseIsNotRepairedHoweverItIsAsked() {
     var before = host.shape();
@@ -175,7 +176,7 @@ class HostConfirmationTest {
     assertThat(host.shape()).isEqualTo(before);
   }
 
-  /// A study asks in the words of what it is about to do.
+  /// The prompt of a benchmark describes the work it is about to do.
   @Test
   void nothingIsMeasuredUnasked() {
     var programs = new TreeSet<String>();

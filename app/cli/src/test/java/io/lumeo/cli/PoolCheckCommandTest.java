@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Check, dump, repair and restore as commands: what they say, how they end, and what they leave.
+/// Tests the output, exit codes and effects of the check, dump, repair and restore commands.
 class PoolCheckCommandTest {
   @TempDir Path directory;
 

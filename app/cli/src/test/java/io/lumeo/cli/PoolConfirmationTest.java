@@ -18,12 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every command about a pool that destroys asks, and every one that can be tried dry changes
-/// nothing then. A new command is missing here until it has its line.
+/// Verifies that every destructive pool command asks for confirmation and that dry runs change
+/// nothing. New commands must be added here.
 class PoolConfirmationTest {
   private static final int BLOCK_BYTES = 65536;
 
-  /// What each command would destroy of the pool below; `%s` is its directory.
+  /// A destructive invocation of each command on the test pool; `%s` is the pool directory.
   private static final Map<String, String> ASKING =
       Map.of(
           "pool message", "delete 0",
@@ -35,7 +35,7 @@ class PoolConfirmationTest {
           "volume delete", "v --now",
           "volume resize", "v 1M");
 
-  /// What each command would do to the pool below.
+  /// A dry-run invocation of each command on the test pool.
   private static final Map<String, String> DRY =
       Map.ofEntries(
           Map.entry("clone", "s c"),
@@ -63,8 +63,8 @@ class PoolConfirmationTest {
           Map.entry("volume trim", "v"),
           Map.entry("volume umount", "v"));
 
-  /// Those that change nothing. `pool check` is its own dry run: without `--clear-needs-check` it
-  /// only says whether the mark would be taken away.
+  /// Read-only commands. `pool check` is its own dry run: without `--clear-needs-check` it only
+  /// reports whether the flag would be cleared.
   private static final Set<String> READING =
       Set.of(
           "doctor",
@@ -82,7 +82,7 @@ class PoolConfirmationTest {
           "volume list",
           "volume show");
 
-  /// Those that have something else to object to where nobody serves the pool.
+  /// Commands that fail for another reason when the pool is offline.
   private static final Map<String, Integer> OBJECTING =
       Map.of(
           "pool create",
@@ -134,7 +134,7 @@ class PoolConfirmationTest {
     }
   }
 
-  /// The bytes of every file but the data, and of those the size.
+  /// Returns the size of the data file and the contents of all other files.
   private Map<String, Object> onDisk() throws IOException {
     var content = new TreeMap<String, Object>();
     try (var files = Files.list(directory)) {
@@ -153,7 +153,7 @@ class PoolConfirmationTest {
   @Test
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
-    asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
+    asking.add("volume mount"); // not destructive; prompts only for another user's pool
     asking.add("snapshot mount");
     assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());

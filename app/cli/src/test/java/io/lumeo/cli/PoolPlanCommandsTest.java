@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands that a plan shows for a Lumeo pool are typed here, one after the other: they do
-/// what the plan says, and so do those that take it back.
+/// Runs the commands that a plan prints for a native pool, including the rollback commands, and
+/// verifies that their effects match the plan.
 class PoolPlanCommandsTest {
   private static final long MIB = 1 << 20;
 

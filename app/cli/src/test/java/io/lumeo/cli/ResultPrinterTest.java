@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ResultPrinterTest {
-  /// Each clears the screen, if a terminal is given it: with an escape, and in one character.
+  /// Terminal sequences that clear the screen, in the 7-bit (ESC) and 8-bit forms.
   private static final String CLEAR = "\u001b[2J";
 
   private static final String CLEAR_IN_EIGHT_BITS = "\u009b2J";
@@ -38,7 +38,7 @@ class ResultPrinterTest {
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.NOT_FOUND.code());
   }
 
-  /// What somebody typed as a name to log in with.
+  /// A login attempt with an untrusted user name.
   public record Attempt(String name, List<String> groups) {}
 
   private static final String HOSTILE =

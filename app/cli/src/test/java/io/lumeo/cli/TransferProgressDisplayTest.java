@@ -28,7 +28,7 @@ class TransferProgressDisplayTest {
         new PrintWriter(out), style, () -> lumeo.stopped, lumeo.surroundings().time());
   }
 
-  /// What the line says now.
+  /// Returns the current text of the progress line.
   private String shown() {
     return out.toString().substring(out.toString().lastIndexOf('\u001b') + 3);
   }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A server that says in `server.json` that it is there, and then is of no use.
+/// Tests a server that is advertised in `server.json` but does not respond.
 class UnresponsiveServerTest {
   private static final String INSTANCE = "6f1c";
 
@@ -61,7 +61,7 @@ class UnresponsiveServerTest {
     return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
-  /// Tells who it is; before it does, nobody listens any more.
+  /// Closes the listener, then responds to one identity request.
   private static void tellOnce(ServerSocket listening) throws IOException {
     try (var asked = listening.accept()) {
       listening.close();
@@ -140,7 +140,8 @@ class UnresponsiveServerTest {
     assertThat(Files.readAllBytes(directory.resolve("pool.meta"))).isEqualTo(metadata);
   }
 
-  /// It is asked twice for its health: to be found, and when it has been silent.
+  /// The client sends two health requests: one for discovery and one after the server stops
+  /// responding.
   @Test
   void oneThatIsSilentAndThenTellsNoHealthDoesNotAnswer() throws Exception {
     try (var listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
@@ -199,8 +200,8 @@ class UnresponsiveServerTest {
     }
   }
 
-  /// Nobody proves to be the server that wrote the file, so the pool is opened where it lies: its
-  /// lock is what keeps two from having it.
+  /// No server authenticates as the writer of the file, so the pool is opened directly. The pool
+  /// lock prevents concurrent access.
   @Test
   void oneThatDoesNotSayWhoItIsIsNotThere() throws Exception {
     try (var listening = listen()) {

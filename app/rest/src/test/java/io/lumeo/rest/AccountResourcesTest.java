@@ -99,7 +99,7 @@ class AccountResourcesTest {
         .contains("\"name\":\"v\"");
   }
 
-  /// Or an operator would read the owner's token through a volume, and be the owner.
+  /// Otherwise an operator could read the owner's token through a volume and impersonate the owner.
   @Test
   void externalOriginRequiresAnAdministrator() throws Exception {
     var file = directory.resolve("token");
@@ -232,7 +232,7 @@ class AccountResourcesTest {
     var ada = user("ada", "viewer");
     var watching = new FutureTask<>(() -> api.send("GET", "/api/v1/events", "", ada.reading()));
     Thread.startVirtualThread(watching);
-    await().forever().until(() -> api.events.subscribers() == 1); // which the time limit ends
+    await().forever().until(() -> api.events.subscribers() == 1); // bounded by the test timeout
 
     api.sendAsOwner("PUT", "/api/v1/users/ada", "{\"disabled\":true}");
 

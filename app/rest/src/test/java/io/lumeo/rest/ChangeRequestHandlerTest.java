@@ -159,7 +159,7 @@ class ChangeRequestHandlerTest {
         "{\"name\":\"ada\",\"role\":\"viewer\",\"password\":\"correct horse battery\"}");
     api.sendAsOwner("PUT", "/api/v1/users/ada", "{\"role\":\"operator\"}");
     api.sendAsOwner("DELETE", "/api/v1/users/ada", "");
-    api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME); // records itself
+    api.sendAsOwner("POST", "/api/v1/systems/local/volumes", VOLUME); // writes its own audit record
     api.sendAsOwner("DELETE", "/api/v1/systems/local/volumes/none", "");
 
     assertThat(api.deeds)
@@ -179,7 +179,7 @@ class ChangeRequestHandlerTest {
     assertThat(api.deeds.get(3).problem()).contains("none");
   }
 
-  /// `ChangeServiceTest` shows the same of changes of storage.
+  /// `ChangeServiceTest` verifies the same for storage changes.
   @Test
   void everyChangeRecordsItsIntentFirst(@TempDir Path other) throws Exception {
     var failing =

@@ -47,8 +47,8 @@ class HostileRequestTest {
             .formatted(line, api.token.authorization(), body.length(), headers, body));
   }
 
-  /// Sends this and returns all that comes back until the server hangs up. A server that answers
-  /// before it has read everything resets the connection, which may end the sending too.
+  /// Sends raw text and reads until the server closes the connection. A server that responds before
+  /// reading everything resets the connection, which may abort the send.
   private String exchange(String sent) throws IOException {
     var answer = new ByteArrayOutputStream();
     try (var socket = connect()) {

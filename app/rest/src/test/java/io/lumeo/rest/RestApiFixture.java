@@ -91,7 +91,7 @@ final class RestApiFixture implements AutoCloseable {
 
   /// Serves a pool as the system `local`, as a server without an agent does.
   ///
-  /// @param pool must stay open when it is closed
+  /// @param pool a handle whose `close` leaves the pool open
   static RestServer.Builder serving(RestServer.Builder http, PoolHandle pool, Path directory) {
     var access =
         new PoolConnector() {

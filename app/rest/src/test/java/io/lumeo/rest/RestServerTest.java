@@ -350,7 +350,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(response.headers().firstValue("Allow")).hasValue("GET, POST");
   }
 
-  /// As monitors do, and `curl --head`.
+  /// Monitoring systems and `curl --head` use HEAD.
   @Test
   void supportsHeadRequests() throws Exception {
     var whole = send("GET", "/api/v1/systems/local/volumes", "");
@@ -373,7 +373,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(send(form), 415, "must be JSON");
   }
 
-  /// It is not even read: a client that sends it all the same may find the connection closed.
+  /// The body is never read, so a client that sends it anyway may find the connection closed.
   @Test
   void aHugeBodyIsRefused() throws Exception {
     assertThat(
@@ -397,7 +397,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(send(wrong), 401, "Authorization: Bearer");
   }
 
-  /// A page in a browser can make its own name lead here.
+  /// Protects against DNS rebinding.
   @Test
   void anotherHostNameIsRefused() throws Exception {
     assertThat(raw("GET /health HTTP/1.1\r\nHost: evil.example:9000\r\nConnection: close\r\n\r\n"))
@@ -540,12 +540,12 @@ class RestServerTest extends RestServerTestBase {
     assertThat(stopped.await(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
-  /// Long work of a test.
+  /// A long-running operation supplied by a test.
   private interface LongOperation {
     long run(PoolProgressMonitor progress) throws IOException;
   }
 
-  /// Serves the same pool, where trimming is `work`.
+  /// Serves the same pool, with trim replaced by `work`.
   private void serveInstead(LongOperation work) throws IOException {
     serve(
         new DelegatingPool() {
@@ -557,7 +557,7 @@ class RestServerTest extends RestServerTestBase {
         });
   }
 
-  /// The pool, for a test that overrides one of its changes.
+  /// Delegates to the pool, so that a test can override one operation.
   private class DelegatingPool extends PoolHandle {
     DelegatingPool() {
       super(local.volumes(), local::exports);
@@ -590,7 +590,7 @@ class RestServerTest extends RestServerTestBase {
         "'b1' is not a snapshot of 'a'");
   }
 
-  /// A deletion holds off everything else until it is done.
+  /// A deletion blocks all other operations until it completes.
   @Test
   void aBusyServerPassesLivenessChecks() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
@@ -657,7 +657,7 @@ class RestServerTest extends RestServerTestBase {
   void anUnresponsiveServerIsNotTreatedAsStopped() throws Exception {
     try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       running("test", silent.getLocalPort()).write(directory);
-      // The later ones find its queue of connections full.
+      // Later attempts find the listen backlog full.
       for (int i = 0; i < 5; i++) {
         assertThatThrownBy(() -> ClientTestAccess.find(directory, Duration.ofMillis(50)))
             .isInstanceOf(StorageException.Busy.class)
@@ -668,7 +668,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(RunningServer.find(directory)).isEmpty();
   }
 
-  /// Or commands for the copy would change the original.
+  /// Otherwise commands on the copy would modify the original.
   @Test
   void aCopyOfAServedDirectoryHasNoServer(@TempDir Path copy) throws Exception {
     running("test").write(directory);
@@ -677,7 +677,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(RunningServer.find(copy)).isEmpty();
   }
 
-  /// As one in a container that has the network of the host.
+  /// For example, a server in a container with host networking.
   @Test
   void aServerWhoseProcessIsNotSeenFromHereIsFound() throws Exception {
     var hidden = hidden(String.valueOf(NetworkNamespace.CURRENT));

@@ -47,7 +47,7 @@ class ServerEventBusTest {
     server.close();
   }
 
-  /// A connection that reads the stream as it comes.
+  /// A client that reads the event stream incrementally.
   private final class EventSubscriber implements AutoCloseable {
     private final Socket socket;
     private final BufferedReader lines;
@@ -130,7 +130,7 @@ class ServerEventBusTest {
     }
   }
 
-  /// It would hold a thread and its buffers for as long as it likes.
+  /// Otherwise it could hold a thread and its buffers indefinitely.
   @Test
   void aStalledSubscriberIsDisconnected() throws Exception {
     server.close();

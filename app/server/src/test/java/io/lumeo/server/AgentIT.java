@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// `lumeo agent` as a process: it starts, hears its signals, and lets no second one beside it.
+/// Tests the `lumeo agent` process: startup, signal handling and exclusion of a second instance.
 @Execution(ExecutionMode.CONCURRENT)
 class AgentIT {
   private static final int SECONDS = (int) TestTimeouts.HANG.toSeconds();
@@ -64,7 +64,7 @@ class AgentIT {
     assertThat(verified.output()).contains("are intact");
   }
 
-  /// A socket such as systemd's: it says which process each message is from, and what it holds.
+  /// Emulates the systemd notification socket, printing the sender and content of each message.
   private static final String LISTENER =
       """
       import os, socket, struct, sys
@@ -111,7 +111,8 @@ class AgentIT {
     }
   }
 
-  /// The next message; `systemd-notify` sends another after each, to know that it was taken.
+  /// Returns the next message. `systemd-notify` follows each message with a barrier to confirm
+  /// receipt.
   private static String next(BufferedReader heard) throws IOException {
     var line = heard.readLine();
     while (line.endsWith("BARRIER=1")) {

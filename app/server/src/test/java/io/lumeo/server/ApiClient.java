@@ -18,14 +18,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Asks a server as its owner does, who can read the token in its directory.
+/// A REST client that authenticates with the owner token from the server directory.
 final class ApiClient implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final String address;
   private final Path directory;
 
-  /// @param address as `http://127.0.0.1:9000`
-  /// @param directory that has the token
+  /// @param address the base URL, such as `http://127.0.0.1:9000`
+  /// @param directory the directory that contains the token
   ApiClient(String address, Path directory) {
     this.address = address;
     this.directory = directory;
@@ -48,13 +48,13 @@ final class ApiClient implements AutoCloseable {
     return http.send(request.build(), BodyHandlers.ofString());
   }
 
-  /// The object that is answered to a request that succeeds.
+  /// Sends a request that must succeed and returns the response object.
   Map<String, Object> ask(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     return object(tree(send(method, path, body, headers)));
   }
 
-  /// The list that a path shows.
+  /// Returns the list at `path`.
   List<Map<String, Object>> list(String path) throws IOException, InterruptedException {
     return ((List<?>) tree(send("GET", path, ""))).stream().map(ApiClient::object).toList();
   }
@@ -64,7 +64,7 @@ final class ApiClient implements AutoCloseable {
     return requireNonNull(Json.read(response.body().getBytes(StandardCharsets.UTF_8)));
   }
 
-  /// Fails unless the request is refused with this status and these words.
+  /// Asserts that the request is rejected with the given status and message.
   void refused(int status, String words, String method, String path, String body)
       throws IOException, InterruptedException {
     var response = send(method, path, body);
@@ -72,12 +72,12 @@ final class ApiClient implements AutoCloseable {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
   }
 
-  @SuppressWarnings("unchecked") // a test that is wrong about it fails
+  @SuppressWarnings("unchecked") // a wrong cast fails the test
   static Map<String, Object> object(Object tree) {
     return (Map<String, Object>) tree;
   }
 
-  /// A name as a path has it.
+  /// Encodes a name as a path segment.
   static String part(String name) {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }

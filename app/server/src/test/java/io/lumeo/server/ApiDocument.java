@@ -16,9 +16,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The OpenAPI document that a server gives of itself, to hold its answers against.
+/// The server's OpenAPI document, used to validate responses.
 ///
-/// It is read more strictly than a client should: a field that is not described is a mistake.
+/// Validation is stricter than a client should be: an undocumented field is an error.
 final class ApiDocument {
   private static final SchemaRegistry SCHEMAS =
       SchemaRegistry.withDefaultDialect(
@@ -49,7 +49,7 @@ final class ApiDocument {
     components
         .path("schemas")
         .valueStream()
-        .filter(schema -> schema.has("properties")) // a oneOf has none of its own
+        .filter(schema -> schema.has("properties")) // a oneOf has no properties of its own
         .forEach(schema -> ((ObjectNode) schema).put("additionalProperties", false));
   }
 
@@ -66,7 +66,7 @@ final class ApiDocument {
           .toList();
     }
 
-    /// How it is answered when all goes well.
+    /// Returns the success status code.
     int status() {
       return described.path("responses").propertyNames().stream()
           .filter(status -> !status.equals("default"))
@@ -85,7 +85,7 @@ final class ApiDocument {
     return operations;
   }
 
-  /// What an object that is sent can have in it.
+  /// Returns the fields of the request body.
   List<String> fields(Operation operation) {
     var reference = operation.described().path("requestBody").findValue("$ref");
     return reference == null
@@ -98,7 +98,7 @@ final class ApiDocument {
                 .propertyNames());
   }
 
-  /// What of an answer is not as it is described.
+  /// Returns the schema violations of a response.
   List<String> flaws(Operation operation, ServerFixture.Reply reply) {
     var responses = operation.described().path("responses");
     var status = Integer.toString(reply.status());
@@ -108,7 +108,7 @@ final class ApiDocument {
         reply.body());
   }
 
-  /// What of a request is not as it is described.
+  /// Returns the schema violations of a request.
   List<String> flaws(Operation operation, String body) {
     return flaws(operation.described().path("requestBody"), "application/json", body);
   }

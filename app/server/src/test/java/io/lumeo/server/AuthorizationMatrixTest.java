@@ -44,7 +44,7 @@ class AuthorizationMatrixTest {
     server.close();
   }
 
-  /// The least role by operation; none where nothing need be shown.
+  /// Returns the minimum role for each operation; empty if it needs no authentication.
   private static Map<String, Optional<UserRole>> table() throws IOException {
     var table = new TreeMap<String, Optional<UserRole>>();
     for (var line : TestTables.lines("who-may-ask.txt")) {
@@ -107,7 +107,7 @@ class AuthorizationMatrixTest {
         .containsPattern("\"enabled\": ?false");
   }
 
-  /// What an answer says to whoever asked.
+  /// The authorization outcome of a request.
   private enum Verdict {
     ALLOWED,
     NOT_KNOWN,
@@ -122,11 +122,11 @@ class AuthorizationMatrixTest {
     }
   }
 
-  /// Somebody who asks.
+  /// A caller of the API.
   ///
-  /// @param role that the server should see in what is `shown`; none when that does not hold
-  /// @param isForged whether it is a page from elsewhere that asks, in somebody's browser
-  /// @param scope the beginning of all paths that it is for
+  /// @param role the role that the credentials should grant; empty if they are invalid
+  /// @param isForged whether the request is a cross-site request from a user's browser
+  /// @param scope the path prefix for which the credentials are valid
   private record Principal(
       String name, Optional<UserRole> role, boolean isForged, String scope, List<String> shown) {
     Principal(String name, UserRole role, boolean isForged, String... shown) {
@@ -152,7 +152,7 @@ class AuthorizationMatrixTest {
     }
   }
 
-  /// Says what holds of the whole table, or lists what does not.
+  /// Checks the whole table and lists all mismatches.
   @Test
   void everybodyIsAnsweredWhatTheTableSays() throws Exception {
     var visitors = visitors();
@@ -182,7 +182,7 @@ class AuthorizationMatrixTest {
         .toList();
   }
 
-  /// Asks so that nothing is done: what is named is not there, and bodies are empty.
+  /// Sends a request without side effects: it names nonexistent resources and has an empty body.
   private ServerFixture.Reply ask(Operation operation, Principal visitor) throws Exception {
     var path = unnamed(operation);
     var query = path.equals("/debug/jfr") ? "?seconds=none" : "";
@@ -193,7 +193,7 @@ class AuthorizationMatrixTest {
         visitor.shown().toArray(String[]::new));
   }
 
-  /// The path of what is not there.
+  /// Returns the path of a nonexistent resource.
   private static String unnamed(Operation operation) {
     return operation.path().replaceAll("\\{\\w+}", "none");
   }
@@ -218,7 +218,7 @@ class AuthorizationMatrixTest {
     return visitors;
   }
 
-  /// A program that does one thing, and has a token for nothing else.
+  /// Returns a caller whose token is limited to one scope.
   private Principal tokenFor(String scope, String beginning) throws Exception {
     var token = server.token("operator", ", \"scopes\": [\"%s\"]".formatted(scope));
     return new Principal(
@@ -229,7 +229,7 @@ class AuthorizationMatrixTest {
         List.of(bearer(token.field("secret"))));
   }
 
-  /// People who show nothing, something wrong, or what no longer holds.
+  /// Returns callers with missing, wrong or no longer valid credentials.
   private List<Principal> unauthenticated() throws Exception {
     var gone = server.join("gone", "administrator");
     server.own("DELETE", "/api/v1/users/gone", "");
@@ -255,7 +255,8 @@ class AuthorizationMatrixTest {
     return new String[] {"Authorization", "Bearer " + secret};
   }
 
-  /// One that was seen to work. On a busy machine that takes a longer life.
+  /// Returns an expired token that was verified to work first. A busy machine needs a longer
+  /// lifetime for that.
   private String endedToken() throws Exception {
     var wanted = "{\"name\": \"test\", \"role\": \"administrator\", \"expiresAt\": \"%s\"}";
     for (int seconds = 2; ; seconds *= 2) {
@@ -274,8 +275,7 @@ class AuthorizationMatrixTest {
     return server.ask("GET", "/api/v1/session", "", bearer(secret)).status();
   }
 
-  /// A page from elsewhere can give its own name our address; it is answered nothing, whatever the
-  /// browser shows.
+  /// DNS rebinding: a request with a foreign host name is rejected regardless of its credentials.
   @Test
   void whoWasLedHereByAnotherNameLearnsNothing() throws Exception {
     for (var operation : document.operations()) {

@@ -32,13 +32,14 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A server and its agent look after a real cluster: REST as it is described, a policy, an alert.
+/// Tests a server and its agent managing a real cluster: OpenAPI conformance, a policy and an
+/// alert.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterApiTest {
   private static final String SYSTEM = "/systems/cluster";
 
-  /// The masters date snapshots by the real clock.
+  /// The masters take snapshot timestamps from the system clock.
   private final SkippingTime time = new SkippingTime(Instant.now());
 
   private ClusterFixture cluster;
@@ -80,9 +81,9 @@ class ClusterApiTest {
     }
   }
 
-  /// Asks, and holds the answer against the OpenAPI document.
+  /// Sends a request and validates the response against the OpenAPI document.
   ///
-  /// @param template below the system; `{…}` stands for `name`
+  /// @param template the path relative to the system; `{…}` is replaced by `name`
   private String ask(String method, String template, String name, String body) throws Exception {
     var operation =
         document.operations().stream()
@@ -151,7 +152,7 @@ class ClusterApiTest {
         .contains("cluster.change", "node.maintenance", "node.decommission", "node.resume");
   }
 
-  /// Last: a run that is still under way would change the pool under another test.
+  /// Runs last, because an unfinished policy run would modify the pool during another test.
   @Test
   @Order(Integer.MAX_VALUE)
   void aPolicyTakesSnapshotsOfAClusterVolume() throws Exception {
@@ -169,7 +170,7 @@ class ClusterApiTest {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE) // its segment would change the figures of the others
+  @Order(Integer.MAX_VALUE) // its segment would affect the other tests' statistics
   void bucketsFilesAndKeysAreManagedAndAuditedWithoutTheSecret() throws Exception {
     var photos = "{\"name\": \"photos\"}";
     ask("POST", "/s3-buckets", "", photos);
@@ -254,7 +255,7 @@ class ClusterApiTest {
   void theOnlyReplicaThatRotsAndThenLosesItsDiskIsTold() throws Exception {
     cluster.lumeo("volume create single 1M -O replicas=1,prefer-local=datanode-3");
     cluster.write("single", 0, 0x5a);
-    restart("datanode-3"); // moves the data from the log to its place
+    restart("datanode-3"); // moves the data from the log to its final location
     var data =
         cluster.nodes().layout().node("datanode-3").dataDirectory().resolve("disk-1/store.data");
 
@@ -328,7 +329,7 @@ class ClusterApiTest {
         .toList();
   }
 
-  /// Lets the agent's time pass quickly until the condition holds.
+  /// Fast-forwards the agent's clock until the condition holds.
   private void eventually(Callable<Boolean> condition) {
     await()
         .until(() -> {

@@ -43,7 +43,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Backups of a real cluster, what is restored from them, and the drill.
+/// Tests backup, restore and the restore drill on a real cluster.
 class ClusterBackupTest {
   private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
 
@@ -105,7 +105,7 @@ class ClusterBackupTest {
           .contains("empty files and server-side copies")
           .hasLineCount(3);
       assertThat(download(cluster, "lost+found/later")).isEqualTo(TEXT);
-      revokeAndAwait(cluster, "bob"); // the masters count one again, as the datanode does
+      revokeAndAwait(cluster, "bob"); // the masters' counter is 1 again, like the datanode's
       cluster.lumeo("cluster adopt %s again".formatted(made));
       assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
       assertThat(cluster.refused(ExitCode.USAGE, "cluster discard " + junk)).contains("--yes");
@@ -132,7 +132,7 @@ class ClusterBackupTest {
     var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
     var founded = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     run(founded.node("master-1").dataDirectory(), "tar", "-xzf", archive);
-    // All that the datanode had, but for its certificates.
+    // Keep all of the datanode's files except its certificates.
     BackupDirectories.delete(old.node("datanode-1").certificates());
     var datanode = Files.createDirectories(founded.node("datanode-1").dataDirectory());
     try (var kept = Files.list(old.node("datanode-1").dataDirectory())) {
@@ -308,7 +308,7 @@ class ClusterBackupTest {
       }
       cluster.awaitUnused("db");
       long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
-      // An honest start serves, and tells the masters a later count.
+      // A legitimate start succeeds and reports a higher counter to the masters.
       cluster.nodes().stop("datanode-1");
       var before = counters(cluster, "datanode-1");
       cluster.nodes().start("datanode-1");

@@ -51,7 +51,7 @@ class ClusterCommandsTest {
 
   @AfterEach
   void empty() throws Exception {
-    cluster.nodes().awaitReady(); // a new leader knows a gateway from its next heartbeat on
+    cluster.nodes().awaitReady(); // a new leader learns of a gateway from its next heartbeat
     cluster.awaitHealthy();
     cluster.empty();
   }
@@ -188,7 +188,7 @@ class ClusterCommandsTest {
     }
   }
 
-  /// Each node is sent a request that its role answers.
+  /// Sends each node a request that its role handles.
   private void awaitRefusedByAll(Path credentials, String stopped) throws IOException {
     AdminClient.setMasters(
         credentials, List.of(cluster.nodes().layout().node("master-1").endpoint()));

@@ -35,7 +35,7 @@ class ClusterFileCommandsTest {
 
   private static ClusterFixture cluster;
 
-  /// While it is set, one datanode reads zeroes, and the master lets nothing be written anew.
+  /// While set, one datanode reads zeroes and the master rejects rewrites.
   private static volatile boolean beyondRepair;
 
   @BeforeAll

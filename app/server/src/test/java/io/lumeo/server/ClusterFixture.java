@@ -34,10 +34,10 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Gatherers;
 
-/// A real cluster in the test's process, with the commands and the driver that manage it.
+/// An in-process cluster with the commands and the driver that manage it.
 ///
-/// Give it a directory [io.lumeo.testing.TmpfsTempDirFactory]: a disk that other tests use can take
-/// seconds for a flush, and a replica is struck for that.
+/// Use a directory from [io.lumeo.testing.TmpfsTempDirFactory]: on a disk shared with other tests,
+/// a flush can take seconds and cause a replica eviction.
 record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
   static final int BLOCK = 256 << 10;
   static final long EXTENT = 256L << 20;
@@ -62,8 +62,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
         nodes, new ClusterDriver().open("cluster", options, directory, InstantSource.system()));
   }
 
-  /// Runs a command with the cluster's directory as `--dir`; `DIR` stands for the directory around
-  /// it.
+  /// Runs a command with the cluster directory as `--dir`; `DIR` is replaced by its parent.
   LumeoProcess.Outcome run(String command) {
     return LumeoInProcess.run(
         command + " --dir " + nodes.directory(),
@@ -77,7 +76,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return outcome.output();
   }
 
-  /// The one line of a command that must fail so.
+  /// Runs a command that must fail with `code` and returns its one-line error.
   String refused(ExitCode code, String command) {
     var outcome = run(command);
     assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isEqualTo(code.code());
@@ -101,7 +100,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     return NbdClient.connect(UnixDomainSocketAddress.of(nodes.nbdSocket(1)), volume);
   }
 
-  /// Fills one block over NBD, and waits until the gateway has let go of the volume.
+  /// Fills one block over NBD and waits until the gateway has released the volume.
   void write(String volume, long offset, int value) throws IOException {
     try (var device = connect(volume)) {
       device.writeThrough(offset, MemorySegment.ofArray(new byte[BLOCK]).fill((byte) value));
@@ -126,7 +125,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
     await().until(() -> administration().status().health() == HealthStatus.State.OK);
   }
 
-  /// Deletes all volumes and snapshots, also the held ones.
+  /// Deletes all volumes and snapshots, including held ones.
   void empty() throws IOException, StorageSystemException {
     await().until(() -> system.inventory().volumes().stream().noneMatch(Volume::open));
     submit(
@@ -135,7 +134,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
             .toList());
   }
 
-  /// Makes many changes past the driver, in a few decisions.
+  /// Submits changes in a few batches, bypassing the driver.
   void submit(List<ClusterVolumeChange> changes) throws IOException {
     try (var admin = AdminClient.open(nodes.credentials())) {
       for (var batch : changes.stream().gather(Gatherers.windowFixed(250)).toList()) {

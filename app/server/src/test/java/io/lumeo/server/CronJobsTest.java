@@ -62,7 +62,7 @@ class CronJobsTest {
         .startsWith("backup_metadata.sh \nbackup_data.sh \n");
   }
 
-  /// It prints how it was called, and notes that in the file `calls`.
+  /// Creates a stub that prints its arguments and appends them to the file `calls`.
   private void standIn(String program, int exitCode) throws IOException {
     var file = Files.createDirectories(root.resolve("usr/lib/lumeo/bin")).resolve(program);
     Files.writeString(
@@ -72,8 +72,8 @@ class CronJobsTest {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /// Runs the job of that schedule with all our directories below the test's; returns what it
-  /// prints.
+  /// Runs the job with the given schedule and returns its output. All Lumeo paths are redirected to
+  /// the test directory.
   private String run(String table, String schedule) throws IOException {
     var lines =
         Files.readString(RepositoryPaths.path(Path.of("packaging/cron", table)))

@@ -45,7 +45,7 @@ class EarlyEventsTest {
         server.startManagement();
         var isTold =
             lines
-                .lines() // they end with the server only: the search stops at the first that fits
+                .lines() // the stream ends only with the server, so stop at the first match
                 .anyMatch(line -> line.startsWith("data:") && line.contains("\"early\""));
         assertThat(isTold).isTrue();
       }

@@ -26,7 +26,7 @@ final class EmptyBucket implements Closeable {
 
   private final ServerSocket server;
 
-  /// @param node whose certificate it presents; those of nodes are valid for `localhost`
+  /// @param node supplies the server certificate; node certificates are valid for `localhost`
   EmptyBucket(NodeCredentials node) throws IOException {
     try {
       var tls = SSLContext.getInstance("TLS");

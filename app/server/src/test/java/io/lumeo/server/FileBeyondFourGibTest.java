@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/// A file whose positions fit no 32 bits, with one replica on a real datanode. It needs that much
-/// disk; `-DboundaryMib=16` tries the test itself with a small one.
+/// Tests a file whose offsets exceed 32 bits, with one replica on a real datanode. Needs over 4 GiB
+/// of disk space; `-DboundaryMib=16` runs a scaled-down version.
 @Nightly
 class FileBeyondFourGibTest {
   private static final long BOUNDARY = Long.getLong("boundaryMib", 4096) << 20;
@@ -25,7 +25,7 @@ class FileBeyondFourGibTest {
   Path directory;
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials());
@@ -51,7 +51,8 @@ class FileBeyondFourGibTest {
     }
   }
 
-  /// Each byte depends on all bits of its position, so one from 2 or 4 GiB earlier shows.
+  /// Generates bytes that depend on all bits of their offset, so that a wraparound at 2 or 4 GiB is
+  /// detected.
   private static final class Generated extends InputStream {
     private final long end;
     private long position;

@@ -31,7 +31,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Files that were uploaded, moved or coded after a backup come back by name, in a real cluster.
+/// Verifies on a real cluster that files uploaded, moved or erasure-coded after a backup are
+/// recovered with their names.
 @Nightly
 class FileRecoveryTest {
   private static final int SPAN = 8 << 20;
@@ -106,8 +107,8 @@ class FileRecoveryTest {
     }
   }
 
-  /// Uploads a file that begins with a note, right for the next block of the segment. It is made as
-  /// the design document specifies it.
+  /// Uploads a file that starts with a forged span header, valid for the segment's next block and
+  /// built as the design document specifies.
   private void forge(AdminClient admin, ClusterFileStore files, long last) throws IOException {
     var segment = segment(admin, last);
     int offset = Math.ceilDiv(segment.endBytes(), ClusterFixture.BLOCK) * ClusterFixture.BLOCK;

@@ -34,8 +34,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A server whose state and audit record are on a tmpfs that is filled to its last byte. Needs
-/// root.
+/// Tests a server whose state and audit log are on a completely full tmpfs. Needs root.
 class FullStateDiskIT {
   private static final String VOLUME = "{\"name\": \"new\", \"sizeBytes\": 1048576}";
 
@@ -228,7 +227,7 @@ class FullStateDiskIT {
     }
   }
 
-  /// The pool is on the full disk too, as 'lumeo up' has it.
+  /// The pool is on the full disk too, as with 'lumeo up'.
   @Test
   void commandsDeleteAndExtendWithoutAServer() throws IOException {
     try (var disk = SmallTmpfs.mount(directory, 20)) {

@@ -29,8 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Changes over HTTP of all that is looked after: a simulated host with LVM, and the pool that the
-/// server itself has open.
+/// Tests REST changes to the managed systems: a simulated LVM host and the server's own pool.
 class HostChangesApiTest {
   private static final long MIB = 1 << 20;
   private static final String HOST = "/systems/db1";
@@ -69,7 +68,7 @@ class HostChangesApiTest {
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()
-        .forever() // which the class's time limit ends
+        .forever() // bounded by the class timeout
         .until(() ->
             api.list("/systems").stream().allMatch(system -> "ok".equals(system.get("state"))));
   }
@@ -100,7 +99,7 @@ class HostChangesApiTest {
     server.close();
   }
 
-  // --- asking
+  // --- requests
 
   private static List<String> commands(Map<String, Object> answer) {
     return ((List<?>) object(answer.get("plan")).get("steps"))
@@ -111,7 +110,7 @@ class HostChangesApiTest {
     return ((List<?>) list).stream().map(String::valueOf).toList();
   }
 
-  /// The same request first as a question, which changes nothing, and then for real.
+  /// Sends the request as a dry run, which must change nothing, and then for real.
   private Map<String, Object> rehearsedAndDone(String method, String path, String body)
       throws Exception {
     var before = host.shape();
@@ -213,7 +212,7 @@ class HostChangesApiTest {
     assertThat(api.list(HOST + "/trash")).isEmpty();
 
     api.ask("DELETE", HOST + "/snapshots/home-monday?keepHours=0", "");
-    // The agent sees to that too, and may be faster, or be at it.
+    // The agent also purges, and may have started or finished already.
     Callable<Integer> purge =
         () -> api.send("DELETE", HOST + "/trash/home-monday", "").statusCode();
     assertThat(await().until(purge, status -> status != 409)).isIn(200, 404);
@@ -245,7 +244,7 @@ class HostChangesApiTest {
   void whoHasSeenAPlanGetsThatOneOrNone() throws Exception {
     var rename = "{\"name\": \"other\"}";
     var seen = object(api.ask("PATCH", HOST + "/volumes/data?dryRun=true", rename).get("plan"));
-    host.named("home").called("moved"); // by somebody at the host itself
+    host.named("home").called("moved"); // changed directly on the host
     api.ask("PATCH", HOST + "/volumes/moved", "{\"name\": \"home\"}");
 
     var path = HOST + "/volumes/data?sequence=" + seen.get("sequence");
@@ -349,7 +348,7 @@ class HostChangesApiTest {
     assertThat(api.ask("GET", path, "").get("state")).isEqualTo("cancelled");
   }
 
-  // --- a pool of Lumeo's own
+  // --- native pool
 
   @Test
   void aPoolOfLumeosOwnIsChangedInTheSameWay() throws Exception {
@@ -375,7 +374,7 @@ class HostChangesApiTest {
     api.ask("POST", own + "/trash/web-1/restore", "");
     assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
 
-    // Renaming is guarded as on the command line: a mount is found again by the volume's name.
+    // Renames are validated as in the CLI, because mounts are identified by volume name.
     var mounts = Files.createDirectory(directory.resolve("pool/mounts"));
     var record = Files.writeString(mounts.resolve("web.json"), "unreadable");
     api.refused(

@@ -36,8 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/// Every file of a pool's directory as a link and as a stranger's, before the commands that use it.
-/// A new file fails the first test until it has its line here. Needs root.
+/// Replaces each file in a pool directory with a link or another user's file, then runs the
+/// commands that use it. The first test fails for a new file until it is listed here. Needs root.
 class HostileDirectoryIT {
   private static final int OTHER_USER = 54321;
   private static final FileTime LONG_AGO = FileTime.fromMillis(0);
@@ -50,7 +50,7 @@ class HostileDirectoryIT {
   private static final String REPAIR = "pool repair --into DIR/other --dry-run --dir DIR";
   private static final String MOUNT = "volume mount vol0 DIR --dry-run --dir DIR";
 
-  /// What is read, and by which commands.
+  /// The files that are read, with the commands that read them.
   private static final Map<String, List<String>> READ =
       Map.ofEntries(
           entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP, REPAIR)),
@@ -67,7 +67,7 @@ class HostileDirectoryIT {
           entry(
               "mounts", List.of("volume umount vol0 --dir DIR", "volume rename vol0 v --dir DIR")));
 
-  /// What is only written, and then renamed.
+  /// The files that are only written and then renamed.
   private static final Set<String> WRITTEN =
       Set.of("pool.catalog.new", "server.json.new", "token.new", "lumeo.yaml.new");
 
@@ -178,7 +178,7 @@ class HostileDirectoryIT {
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }
 
-  /// The directory is the stranger's, and the socket that it names is served by root.
+  /// Another user owns the directory, and root serves the socket that it names.
   @Test
   void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
     try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
@@ -197,7 +197,7 @@ class HostileDirectoryIT {
     }
   }
 
-  /// The environment is asked between the check of the directory and the reading.
+  /// The environment is queried after the directory check and before the read.
   @Test
   void aConfigurationThatAppearsAfterTheCheckIsNotObeyed() throws IOException {
     ok(UP);
@@ -227,7 +227,7 @@ class HostileDirectoryIT {
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }
 
-  /// Tampers with a file, runs the commands, and puts it back as it was.
+  /// Tampers with a file, runs the commands and restores the file.
   private void assertRefused(String name, boolean link, List<String> commands) throws IOException {
     var file = pool.resolve(name);
     boolean wasThere = Files.exists(file);

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every operation with what nobody would send who means well, put in every place where something
-/// can be put. It is refused, or done if it can be; nothing breaks.
+/// Sends malicious input in every parameter of every operation. The server must reject or execute
+/// each request without an internal error.
 class HostileInputTest {
   private static final String LONG = "x".repeat(50_000);
 
-  /// In place of a field of a body.
+  /// Replacement values for body fields.
   private static final List<String> VALUES =
       List.of(
           "null",
@@ -55,7 +55,7 @@ class HostileInputTest {
           "\"-1000000000-01-01T00:00:00Z\"",
           "\"" + LONG + "\"");
 
-  /// In place of a parameter of a query, or of a name in a path; written as they are sent.
+  /// Replacement values for query parameters and path segments, in encoded form.
   private static final List<String> WORDS =
       List.of(
           "",
@@ -116,7 +116,7 @@ class HostileInputTest {
     assertThat(wrong).isEmpty();
   }
 
-  /// A sixth of them, and another sixth for the next place; all in the nightly check.
+  /// Returns a different sixth of the values on each call, or all of them in the nightly check.
   private List<String> some(List<String> values) {
     int sixths = TestRepetitions.of(1, 6);
     int turn = places++;
@@ -126,7 +126,7 @@ class HostileInputTest {
         .toList();
   }
 
-  /// The valid body, or the first item if it is a list, with something else in one place.
+  /// Returns the valid body with one field replaced (in the first item, for a list).
   private String bodyWith(Operation operation, String field, String value) throws IOException {
     var body = ServerFixture.tree(valid.body(operation));
     var fields = new LinkedHashMap<String, Object>();
@@ -164,7 +164,7 @@ class HostileInputTest {
     assertThat(wrong).isEmpty();
   }
 
-  /// Whoever reads the record line by line, or on a terminal, is told nothing by those who send.
+  /// Clients cannot inject lines or terminal escapes into the audit log.
   @Test
   void theRecordKeepsOneLineForEachDeed() throws Exception {
     var forged = "a\n{\"sequence\":1}\r\u001b[2J\u0085\u2028b";
@@ -190,11 +190,11 @@ class HostileInputTest {
                   sent.substring(0, Math.min(300, sent.length())), reply.status(), reply.body()));
     }
     if (reply.status() == 201) {
-      server.own("DELETE", reply.location(), ""); // or the next would find its name taken
+      server.own("DELETE", reply.location(), ""); // otherwise the next request would find the name taken
     }
   }
 
-  /// A pool may have no room for what is wanted of it, and say so.
+  /// An out-of-space error is a valid response.
   private boolean isBroken(Operation operation, Reply reply) {
     return (reply.status() >= 500 && reply.status() != 507)
         || reply.body().contains("Exception")

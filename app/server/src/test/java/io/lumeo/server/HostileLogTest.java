@@ -28,11 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// What is sent to a server, as its log tells of it: whoever sends can neither write lines of their
-/// own nor tell a terminal anything.
+/// Verifies that clients cannot inject lines or terminal escapes into the server log.
 ///
-/// The record cannot be written here, so that all that would stand there is in the log; and the web
-/// server tells of each request.
+/// The audit log is unwritable here, so its records go to the server log. Request logging is
+/// enabled.
 class HostileLogTest {
   private static final String FORGED = "a\n{\"level\":\"info\"}\r\u001b[2J\u0085\u2028b";
 

@@ -35,7 +35,7 @@ class JsonLogEncoderTest {
     return new String(new JsonLogEncoder().encode(record), StandardCharsets.UTF_8);
   }
 
-  /// Reads a line as a program would, without knowing how it was written.
+  /// Parses a line independently of the encoder.
   private static Map<?, ?> fields(LoggingEvent record) throws IOException {
     var line = line(record);
     assertThat(line).endsWith("}\n").hasLineCount(1);

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// A server that is killed in the middle of a policy's run: the next one brings it to an end, and
-/// says so.
+/// Kills a server during a policy run. The next server must finish the run and report it.
 @Execution(ExecutionMode.CONCURRENT)
 class KilledRunIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
@@ -32,7 +31,7 @@ class KilledRunIT {
     var pool = Files.createDirectory(scratch.resolve("pool"));
     var own = new PoolDirectoryConfig(pool);
     var state = own.read().state();
-    // The hook waits for somebody to write to a pipe, the first time that it is run.
+    // On its first run, the hook blocks on a pipe.
     var policy =
         """
         policies:
@@ -54,7 +53,7 @@ class KilledRunIT {
       assertThat(get(killed, pool, "/policies/hourly")).contains("\"result\":null");
       killed.kill();
     }
-    Files.newOutputStream(scratch.resolve("pipe")).close(); // lets the hook that was left end
+    Files.newOutputStream(scratch.resolve("pipe")).close(); // releases the orphaned hook
 
     try (var next = LumeoProcess.up(pool)) {
       next.awaitTrue(() -> get(next, pool, "/policies/hourly").contains("\"result\":\"done\""));
@@ -66,7 +65,7 @@ class KilledRunIT {
     }
   }
 
-  /// As if the server had been down when it was due: it is made up for at once.
+  /// Simulates a run missed during downtime, which the server catches up on immediately.
   private static void missARun(Path state) throws Exception {
     Files.createDirectories(state);
     try (var database = StateDatabase.open(state.resolve("state.db"))) {

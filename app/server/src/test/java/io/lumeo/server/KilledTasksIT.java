@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// A server that is killed in the middle of tasks of every kind: the next one finishes each, takes
-/// it back, or says why it failed, and nothing is left over.
+/// Kills a server during tasks of every kind. The next server must complete each task, roll it back
+/// or report why it failed, leaving nothing behind.
 @Nightly
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
@@ -42,13 +42,13 @@ class KilledTasksIT {
 
   @TempDir Path directory;
 
-  /// Where the server has its token.
+  /// The directory of the server's token.
   private Path tokenDirectory = Path.of("");
 
   private Optional<LumeoProcess> server = Optional.empty();
   private Optional<ApiClient> client = Optional.empty();
 
-  /// Takes the place of the one before.
+  /// Replaces the previous server.
   private void serve(LumeoProcess next) throws Exception {
     end();
     server = Optional.of(next);
@@ -69,7 +69,7 @@ class KilledTasksIT {
     return client.orElseThrow();
   }
 
-  /// Begins something that nobody waits for, and says what the task is called.
+  /// Starts an asynchronous task and returns its ID.
   private String begin(String method, String path, String body) throws Exception {
     return String.valueOf(api().ask(method, path, body, "Prefer", "respond-async").get("id"));
   }
@@ -85,7 +85,8 @@ class KilledTasksIT {
     return String.valueOf(object(task.get("problem")).get("detail"));
   }
 
-  /// What was begun gets its end in the record, whoever writes that.
+  /// Asserts that every started operation has a completion record in the audit log, from any
+  /// process.
   private void expectNothingOpen() throws Exception {
     server.orElseThrow().awaitTrue(() -> open().isEmpty());
   }
@@ -105,12 +106,12 @@ class KilledTasksIT {
 
   // --- a host with LVM
 
-  /// A change in the middle of which the server is killed.
+  /// A change during which the server is killed.
   ///
-  /// @param done how many of its commands have changed the host by then; the next is asked for
-  /// @param isLate whether that one goes on, and is done when nobody waits for it any more
-  /// @param state how the task ends after all
-  /// @param isSo what the host must be like then
+  /// @param done the number of commands that have modified the host; the next one has been issued
+  /// @param isLate whether that command completes after the server has died
+  /// @param state the final task state
+  /// @param isSo the expected final state of the host
   private record KillPoint(
       String method,
       String path,
@@ -152,7 +153,7 @@ class KilledTasksIT {
               "{\"snapshot\": \"home-monday\"}",
               2,
               false,
-              "failed", // else it would overwrite what was written since
+              "failed", // otherwise it would overwrite later writes
               host -> host.find("home-monday").isPresent()),
           new KillPoint(
               "DELETE",
@@ -242,7 +243,8 @@ class KilledTasksIT {
     return task;
   }
 
-  /// The helper interrupts a command whose asker hangs up; here it ends when the test says.
+  /// The helper interrupts a command when its client disconnects; here the test controls when it
+  /// ends.
   private static void awaitInAnyCase(CountDownLatch latch) {
     while (true) {
       try {
@@ -254,7 +256,7 @@ class KilledTasksIT {
     }
   }
 
-  /// A host on which commands end that nobody waits for.
+  /// A host on which commands complete even after their caller has died.
   private record DetachedHost(SimulatedHost simulated) implements CommandRunner {
     private static final class Ended extends RuntimeException {
       private static final long serialVersionUID = 1;
@@ -276,7 +278,7 @@ class KilledTasksIT {
     }
   }
 
-  // --- the pool of the server itself
+  // --- the server's own pool
 
   private static final String POLICY =
       """
@@ -349,7 +351,7 @@ class KilledTasksIT {
     assertThat(check.exitCode()).as(check.output()).isZero();
   }
 
-  /// Waits until so many have ended: at another moment in each round.
+  /// Waits until `count` tasks have ended, so that the timing differs in each round.
   private void awaitEnded(List<String> tasks, int count) throws Exception {
     server
         .orElseThrow()

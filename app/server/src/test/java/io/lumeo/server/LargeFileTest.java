@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/// A file of two full segments and a bit, on nine real datanodes, by the commands of an operator.
+/// Tests the CLI with a file slightly larger than two segments, on nine real datanodes.
 @Nightly
 class LargeFileTest {
   private static final int PART_BYTES = 16 << 20;
@@ -65,7 +65,7 @@ class LargeFileTest {
   }
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void itIsResumedCodedRepairedAndOutlivesThreeOfItsDatanodes() throws Exception {
     assertThat(cluster.lumeo("client rule archive/ --erasure-coding 6+3")).doesNotContain("zone");
     // With eight machines in service it stays replicated.
@@ -100,13 +100,12 @@ class LargeFileTest {
     for (var node : lost) {
       cluster.nodes().start(node);
     }
-    // Until the masters have asked them, they believe that those datanodes still have their
-    // fragments.
+    // Until the masters query those datanodes, they assume that the fragments still exist.
     until(() -> health(file).state() == FileHealth.State.HEALTHY && isRefilled(lost));
     assertThat(cluster.lumeo("client verify archive/large")).contains("passed verification");
   }
 
-  /// Twenty parts had arrived, and one that is not the file's.
+  /// Resumes an upload that has twenty valid parts and one part that does not match the file.
   private FileVersion uploadWithABreak() throws IOException {
     var random = new SplittableRandom(1);
     var part = new byte[PART_BYTES];
@@ -143,7 +142,7 @@ class LargeFileTest {
     });
   }
 
-  /// Through its store, so that the checksum there is good.
+  /// Corrupts a fragment through its store, so that the store's checksum stays valid.
   private void spoilAFragment(FileSegment segment) throws IOException {
     var fragment = Objects.requireNonNull(segment.stripe()).fragments().get(1);
     var node = fragment.current().getFirst().node();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/// Whatever way something is said, it comes out as the files beside the program have it.
+/// Verifies that output from every logging API follows the shipped logging configuration.
 @Isolated("what is written to standard error")
 class LoggingTest {
   private final PrintStream before = System.err;
@@ -75,7 +75,7 @@ class LoggingTest {
     assertThat(written()).contains("\"message\":\"tank is full\"}");
   }
 
-  /// As PostgreSQL's driver and the mail do.
+  /// The PostgreSQL driver and the mail library use JDK logging.
   @Test
   void whatIsSaidToTheLogOfTheJdkIsToldToo() throws Exception {
     var configuration =

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `lumeo login` advises where no server runs.
+/// Tests the advice of `lumeo login` when no server is running.
 class LoginCommandTest {
   @TempDir Path directory;
 

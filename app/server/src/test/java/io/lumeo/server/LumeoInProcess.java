@@ -19,7 +19,7 @@ final class LumeoInProcess {
     return run(command, directory, ProcessEnvironment.real());
   }
 
-  /// The same in another environment.
+  /// Runs a command in the given environment.
   static LumeoProcess.Outcome run(String command, Path directory, ProcessEnvironment around) {
     var words = command.replace("DIR", directory.toString()).split(" ", -1);
     var text = new StringWriter();
@@ -32,7 +32,7 @@ final class LumeoInProcess {
     return new LumeoProcess.Outcome(exitCode, text.toString());
   }
 
-  /// Stops a server as soon as it serves.
+  /// Stops a server as soon as it is ready.
   private record AtOnce() implements StopSignal {
     @Override
     public void arm() {}

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// `lumeo up` as a process of its own, as the shell would start it.
+/// Runs `lumeo up` as a separate process.
 final class LumeoProcess implements AutoCloseable {
 
-  /// How long anything may take on a machine that has much else to do.
+  /// The timeout for any operation, sized for a heavily loaded machine.
   private static final int SECONDS = (int) TestTimeouts.HANG.toSeconds();
 
   private final Process process;
@@ -31,16 +31,16 @@ final class LumeoProcess implements AutoCloseable {
     this.log = log;
   }
 
-  /// How a command ended; its output and errors together.
+  /// The exit code of a command and its combined stdout and stderr.
   record Outcome(int exitCode, String output) {}
 
-  /// Starts the server and returns when it serves.
+  /// Starts the server and waits until it is ready.
   static LumeoProcess up(Path directory) throws Exception {
     var words = List.of("up", directory.toString(), "--rest", "0");
     return up(command(words), directory);
   }
 
-  /// As above, in a network namespace of its own. Needs root.
+  /// Starts the server in a separate network namespace. Needs root.
   static LumeoProcess upInOwnNetwork(Path directory) throws Exception {
     var command = command(List.of("up", directory.toString()));
     command
@@ -51,14 +51,14 @@ final class LumeoProcess implements AutoCloseable {
     return up(command, directory);
   }
 
-  /// As above, with SIGHUP ignored.
+  /// Starts the server with SIGHUP ignored.
   static LumeoProcess upUnderNohup(Path directory) throws Exception {
     var command = command(List.of("up", directory.toString(), "--rest", "0"));
     command.command().add(command.command().indexOf(Launcher.path()), "nohup");
     return up(command, directory);
   }
 
-  /// As above, of no directory that is said, in this working directory.
+  /// Starts the server in the given working directory, without specifying a pool directory.
   static LumeoProcess upIn(Path workingDirectory) throws Exception {
     var command = command(List.of("up", "--rest", "0"));
     return up(in(workingDirectory, command), workingDirectory.resolve("lumeo-data"));
@@ -76,9 +76,9 @@ final class LumeoProcess implements AutoCloseable {
     return command.directory(workingDirectory.toFile());
   }
 
-  /// Starts an agent; it is not ready yet.
+  /// Starts an agent without waiting for it to be ready.
   ///
-  /// @param variables of its environment, besides those of this process
+  /// @param variables additional environment variables
   static LumeoProcess agent(Path configuration, Path log, Map<String, String> variables)
       throws Exception {
     var command = command(List.of("agent", "--config", configuration.toString()));
@@ -87,7 +87,7 @@ final class LumeoProcess implements AutoCloseable {
     return new LumeoProcess(process, log.resolveSibling("."), log);
   }
 
-  /// Starts `lumeo serve` and returns when it serves.
+  /// Starts `lumeo serve` and waits until it is ready.
   static LumeoProcess serve(Path configuration, Path log, Map<String, String> variables)
       throws Exception {
     var command = command(List.of("serve", "--config", configuration.toString()));
@@ -95,7 +95,7 @@ final class LumeoProcess implements AutoCloseable {
     return serving(command, log);
   }
 
-  /// The same where the host's LVM is in the hands of a helper.
+  /// Starts `lumeo serve` with LVM commands delegated to a root helper.
   static LumeoProcess helped(Path configuration, Path log, Path helper) throws Exception {
     var words = List.of("serve", "--config", configuration.toString());
     var command = command(MainWithRootHelper.class, words);
@@ -110,12 +110,12 @@ final class LumeoProcess implements AutoCloseable {
     return lumeo;
   }
 
-  /// Something that comes to be true.
+  /// A condition to wait for.
   interface Condition {
     boolean isTrue() throws Exception;
   }
 
-  /// Waits for it while the process runs.
+  /// Waits for the condition while the process is running.
   void awaitTrue(Condition condition) throws Exception {
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(2L * SECONDS);
     while (!condition.isTrue()) {
@@ -124,12 +124,12 @@ final class LumeoProcess implements AutoCloseable {
     }
   }
 
-  /// Lets a moment pass, in which it must not end.
+  /// Asserts that the process keeps running for a short time.
   void expectRunning() throws Exception {
     assertThat(process.waitFor(10, TimeUnit.MILLISECONDS)).as(log()).isFalse();
   }
 
-  /// How the command is run, as words.
+  /// Returns the full command line.
   static List<String> words(String... words) {
     return command(List.of(words)).command();
   }
@@ -150,7 +150,7 @@ final class LumeoProcess implements AutoCloseable {
             ProcessHandle.current().info().command().orElseThrow(),
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
-            // Else a JVM warns, amid its output, when another has locked its file in /tmp.
+            // Otherwise the JVM prints a warning when another JVM has locked its file in /tmp.
             "-XX:-UsePerfData",
             "--enable-native-access=ALL-UNNAMED",
             "-ea",
@@ -169,12 +169,12 @@ final class LumeoProcess implements AutoCloseable {
     return new ProcessBuilder(line).redirectErrorStream(true);
   }
 
-  /// Runs a command to its end.
+  /// Runs a command to completion.
   static Outcome run(String... words) throws Exception {
     return run(command(List.of(words)));
   }
 
-  /// As above, in this working directory, where no directory is said.
+  /// Runs a command in the given working directory, without specifying a pool directory.
   static Outcome runIn(Path workingDirectory, String... words) throws Exception {
     return run(in(workingDirectory, command(List.of(words))));
   }
@@ -195,7 +195,7 @@ final class LumeoProcess implements AutoCloseable {
     }
   }
 
-  /// Waits until it has noticed that its NBD clients have hung up.
+  /// Waits until the server has noticed that its NBD clients disconnected.
   void awaitNoClients() throws Exception {
     var server = PoolServerClient.find(directory).orElseThrow();
     awaitTrue(() -> server.exports().stream().allMatch(export -> export.clients().isEmpty()));
@@ -209,7 +209,7 @@ final class LumeoProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /// What it has said so far, which may end within a character.
+  /// Returns the output so far, which may end in a partial character.
   String log() throws IOException {
     return Files.exists(log) ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8) : "";
   }
@@ -221,7 +221,7 @@ final class LumeoProcess implements AutoCloseable {
     return process.exitValue();
   }
 
-  /// Kills it without a word.
+  /// Kills the process with SIGKILL.
   void kill() throws Exception {
     process.destroyForcibly();
     assertThat(process.waitFor(SECONDS, TimeUnit.SECONDS)).isTrue();

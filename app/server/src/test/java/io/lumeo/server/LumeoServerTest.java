@@ -103,7 +103,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
   }
 
-  /// As another process does it: asked over HTTP, read and written over NBD.
+  /// Acts as an external process: control over HTTP, data over NBD.
   @Test
   void snapshotsAreTransferredFromOneServedPoolToAnother(@TempDir Path elsewhere) throws Exception {
     try (var here = start();
@@ -163,7 +163,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   @Test
   void nobodyWaitsForWhatADeletedVolumeStillHolds(
       @TempDir(factory = TmpfsTempDirFactory.class) Path dir) throws IOException {
-    var blocks = 17_000; // more than are given back in one step
+    var blocks = 17_000; // more than one step frees
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(dir), format)) {
       volumes.createVolume("large", 2L << 30, Set.of(), null, null);
@@ -182,7 +182,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
   }
 
-  /// What a start leaves that is killed while it makes the pool, after each of its steps.
+  /// Covers the files left by a crash after each step of pool creation.
   @ParameterizedTest
   @ValueSource(strings = {"nothing", "data", "metadata", "format", "catalog"})
   void aFirstStartThatWasKilledIsGoneOnWith(String last) throws Exception {
@@ -291,7 +291,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   void aVolumeWithClientsIsNotDeleted() throws Exception {
     try (var server = start()) {
       try (var client = connect(server, "vol0")) {
-        client.flush(); // answered, so the server has counted the connection
+        client.flush(); // after the reply, the server has counted the connection
         assertThat(server.volumes().exports().getFirst().connectionCount()).isEqualTo(1);
         assertThatThrownBy(() -> server.volumes().delete(vol0(server), PoolProgressMonitor.NONE))
             .isInstanceOf(StorageException.Busy.class);
@@ -311,7 +311,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       write(server, "vol0", 2);
       try (var client = NbdClient.connect(tcp(server), "vol0");
           var byDefault = connect(server, "vol0")) {
-        client.flush(); // answered, so the server has counted the connection
+        client.flush(); // after the reply, the server has counted the connection
         byDefault.flush();
         assertBusy(() ->
             server
@@ -373,7 +373,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       volumes.createVolume("other", 2 << 20, Set.of(), null, null);
       var exports = new PoolNbdExports(volumes);
       var opened = new CompletableFuture<NbdExport>();
-      synchronized (exports) { // where it is counted who has a volume open
+      synchronized (exports) { // guards the volumes' open counts
         var connecting =
             Thread.ofPlatform()
                 .start(
@@ -440,7 +440,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
   }
 
-  /// Gives the volume's name to another one just before it is changed.
+  /// Reassigns the volume's name to another volume just before the change.
   private record RenamingServing(ThinVolumeManager volumes) implements ExportController {
     @Override
     public List<ExportView> exports() {
@@ -477,7 +477,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     assertThat(elsewhere).isDirectoryNotContaining("glob:**.served");
   }
 
-  /// As a server that was killed leaves it, whose directory has another pool's server by now.
+  /// A killed server left a stale file, and its directory is now used by another pool's server.
   @Test
   void anOldNoteSendsNobodyToAnotherPool(@TempDir Path elsewhere) throws Exception {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
@@ -609,7 +609,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     }
   }
 
-  /// Serves the pool of the test's directory, with token and description elsewhere.
+  /// Serves the test pool with the token and the server descriptor in another directory.
   private ServerOptions in(Path served, Path socket, InetSocketAddress rest) {
     return new ServerOptions(
         served,
@@ -770,7 +770,7 @@ class LumeoServerTest extends LumeoServerTestBase {
         .hasMessageContaining("longer than 107 bytes; choose a shorter one with --socket");
   }
 
-  /// With the time-out of 0 it would wait for ever.
+  /// With a timeout of 0 the write would wait forever.
   @Test
   void aWriteThatWaitsForSpaceDoesNotKeepItFromStopping() throws Exception {
     var files = PoolFiles.in(directory);

@@ -7,8 +7,8 @@ import io.lumeo.service.local.HostConnector;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.nio.file.Path;
 
-/// `lumeo` on a host whose LVM is in the hands of a helper that a test plays: so the host outlives
-/// the process.
+/// Runs `lumeo` with LVM commands delegated to a root helper in the test, so that the simulated
+/// host outlives the process.
 final class MainWithRootHelper {
   /// Names the helper's socket.
   static final String HELPER = "LUMEO_TEST_HELPER";

@@ -16,14 +16,13 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/// Commands → pages of the manual in roff, one for each command of the first level, as `git` has
-/// them.
+/// Generates roff man pages, one for each top-level command, like those of `git`.
 final class ManPage {
   private final StringBuilder text = new StringBuilder();
 
   private ManPage() {}
 
-  /// File name → page, of a command line whose commands are all made.
+  /// Returns the pages by file name. All subcommands must be instantiated.
   static Map<String, String> all(CommandLine lumeo) {
     var pages = new TreeMap<String, String>();
     pages.put("lumeo.1", first(lumeo));
@@ -36,7 +35,7 @@ final class ManPage {
     return pages;
   }
 
-  /// The page about the configuration, of its JSON Schema.
+  /// Generates the configuration page from its JSON Schema.
   static String configuration(Map<?, ?> schema) {
     var page = new ManPage();
     page.begin("lumeo.yaml", 5, "configuration of the Lumeo server and agent");
@@ -219,7 +218,7 @@ final class ManPage {
     }
   }
 
-  /// Not those that every command has.
+  /// Excludes the options common to all commands.
   private static boolean isItsOwn(OptionSpec option) {
     return !option.hidden() && !option.usageHelp() && !option.longestName().equals("--debug");
   }
@@ -287,7 +286,7 @@ final class ManPage {
     text.append(roff);
   }
 
-  /// Nothing in it is a request, a hyphen is one that can be copied.
+  /// Escapes text so that it contains no roff requests and its hyphens can be copied.
   private static String escaped(String plain) {
     var roff = plain.replace("\\", "\\e").replace("-", "\\-");
     return roff.lines()

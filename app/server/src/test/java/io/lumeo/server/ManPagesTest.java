@@ -18,8 +18,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// The pages of the manual under `packaging/man` are those of the commands as they are. With
-/// `-Drewrite` they are written.
+/// Verifies that the man pages in `packaging/man` are up to date. `-Drewrite` regenerates them.
 class ManPagesTest {
   private static final Path DIRECTORY =
       Path.of(System.getProperty("lumeo.root"), "packaging", "man").toAbsolutePath();
@@ -29,7 +28,7 @@ class ManPagesTest {
     var console =
         new CliConsole(
             new BufferedReader(Reader.nullReader()), silent, silent, () -> false, "lumeo");
-    // As for completion, so that every command is made.
+    // Completion mode instantiates all subcommands.
     var pages =
         ManPage.all(
             LumeoCommand.commandLine(
@@ -40,7 +39,7 @@ class ManPagesTest {
     return pages;
   }
 
-  /// As it is published; a test of the configuration's keeps it fresh.
+  /// Reads the published schema, which a configuration test keeps up to date.
   private static Map<?, ?> schema() throws IOException {
     var file = DIRECTORY.resolveSibling("../docs/lumeo.schema.json").normalize();
     return (Map<?, ?>) Objects.requireNonNull(Json.read(Files.readAllBytes(file)));

@@ -42,8 +42,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The nodes of a real cluster as operators' scripts meet them: by `curl`, `datanode-verify` and
-/// `daily_check.sh`. The tests share the cluster, and the last ones take it apart.
+/// Tests real cluster nodes with `curl`, `datanode-verify` and `daily_check.sh`. The tests share
+/// one cluster, and the last ones dismantle it.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeApiIT {
@@ -53,10 +53,10 @@ class NodeApiIT {
   @TempDir(factory = TmpfsTempDirFactory.class)
   static Path directory;
 
-  /// The datanodes that have been asked what they hold.
+  /// The datanodes that have been asked for a replica report.
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-  /// What the masters hear in place of a datanode's own figures.
+  /// Fake stats that the masters receive instead of a datanode's real ones.
   private final Map<String, DatanodeStats> planted = new ConcurrentHashMap<>();
 
   private ClusterFixture cluster;
@@ -83,7 +83,7 @@ class NodeApiIT {
     awaitPlain("/api/v1/cluster/health", "200 {\"status\":\"healthy\"");
     assertThat(plain(follower, "GET", "/api/v1/raft/status"))
         .containsPattern("\"leader_id\":\"master-\\d\"");
-    await() // a leader knows a gateway from its next heartbeat on
+    await() // a leader learns of a gateway from its next heartbeat
         .untilAsserted(() ->
             assertThat(plain(follower, "GET", "/api/v1/nodes"))
                 .contains("\"stale\":false", "gateway-1"));
@@ -197,7 +197,8 @@ class NodeApiIT {
         logs.resolve("d.log"),
         "%s error long ago\n%s info no error\n"
             .formatted(time.format(now.minusHours(3)), time.format(now)));
-    // The nodes are threads here, and this machine's disks and mail are not the test's.
+    // Use stubs: the nodes are threads here, and the test must not depend on the machine's disks or
+    // mail.
     script(bin.resolve("ps"), "echo 1 datanode");
     script(bin.resolve("df"), "echo head; echo disk 9 9 9 $FULL% /data");
     script(bin.resolve("mail"), "echo \"mail $*\"; cat");
@@ -367,7 +368,7 @@ class NodeApiIT {
     };
   }
 
-  /// What `doctor` prints when one datanode has measured this, and the other is idle.
+  /// Returns the `doctor` output when one datanode reports these latencies and the other is idle.
   private String doctorWith(long diskMicros, long readWaitMicros, long roundTripMicros)
       throws IOException {
     planted.put("datanode-2", new DatanodeStats("datanode-2", false, "", 0, 0, 0, 0));
@@ -399,9 +400,9 @@ class NodeApiIT {
         ("cluster verify -config " + file + " " + String.join(" ", options)).strip(), directory);
   }
 
-  /// In each block that the store may have given the volume so far.
+  /// Flips a bit in each block that the store may have allocated to the volume.
   ///
-  /// @return what the leader had mended before
+  /// @return the leader's previous repair count
   private Repaired flipABit() throws IOException {
     var before = repaired();
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
@@ -415,7 +416,7 @@ class NodeApiIT {
     return before;
   }
 
-  /// Each leader counts for itself, so the figure means nothing without its term.
+  /// A repair count with its term. Each leader keeps its own count.
   private record Repaired(long term, long replicas) {}
 
   private Repaired repaired() throws IOException {
@@ -426,7 +427,7 @@ class NodeApiIT {
     }
   }
 
-  /// Waits until the damage that was found is gone, and the leader has counted that.
+  /// Waits until the detected damage is repaired and the leader has counted the repair.
   private void awaitRepaired(Repaired before) {
     await().until(() -> verify().exitCode() == 0);
     assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");

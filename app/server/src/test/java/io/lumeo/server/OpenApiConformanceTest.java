@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the server's OpenAPI document with its behavior and with the reference.
 class OpenApiConformanceTest {
-  /// What a pool of Lumeo's own, which is asked here, says that it has not. `HostChangesApiTest`
-  /// asks a host. There is no second pool or file system either: `ThirdPartyDriverTest` has them.
+  /// Operations that the native pool used here does not support; `HostChangesApiTest` covers them.
+  /// `ThirdPartyDriverTest` covers those that need a second pool or a file system.
   private static final Set<String> OF_HOSTS =
       Set.of(
           "POST /api/v1/systems/{system}/volumes/{volume}/lock",
@@ -33,11 +33,11 @@ class OpenApiConformanceTest {
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/compare",
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
 
-  /// What it has not either, and `ClusterApiTest` asks of a cluster.
+  /// Cluster-only operations, covered by `ClusterApiTest`.
   private static final Pattern OF_CLUSTERS =
       Pattern.compile("/(cluster|nodes|explanation|s3-buckets|(?<=\\{system}/)files|keys)\\b");
 
-  /// Things are looked at first, then made and changed, and removed in the end.
+  /// The order of requests: read, create, update, delete.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
   @TempDir Path directory;
@@ -101,7 +101,7 @@ class OpenApiConformanceTest {
     assertThat(valid.unused()).as("in valid-requests.txt, and not served").isEmpty();
   }
 
-  /// What holds others is made first and removed last.
+  /// Containers are created first and deleted last.
   private static List<Operation> inOrder(List<Operation> operations) {
     Comparator<Operation> order =
         Comparator.comparingInt(operation -> METHODS.indexOf(operation.method()));
@@ -129,13 +129,13 @@ class OpenApiConformanceTest {
       throws IOException, InterruptedException {
     var path = valid.path(operation) + valid.query(operation);
     return switch (operation.toString()) {
-      // Only who logged in has a password to change.
+      // Changing a password requires a login session.
       case "PUT /api/v1/session/password" ->
           server.ask("PUT", path, valid.body(operation), server.logIn("ada").whole());
-      // Only a browser is sent to a provider and back.
+      // Only a browser is redirected to the identity provider and back.
       case "POST /api/v1/session/provider" ->
           server.ask("POST", path, "", "Origin", server.origin());
-      // Each ends one.
+      // Each of these ends a migration.
       case "POST /api/v1/migrations/{migration}/cancel",
           "POST /api/v1/migrations/{migration}/finish" ->
           askAboutNew("migration", server::anyMigration, operation, valid, names);
@@ -150,14 +150,14 @@ class OpenApiConformanceTest {
     };
   }
 
-  /// Makes something that does not last.
+  /// Creates a short-lived resource.
   @FunctionalInterface
   private interface Maker {
     String make() throws IOException, InterruptedException;
   }
 
-  /// A task may have ended, a remedy have changed, and the agent empties the trash: then there is
-  /// another one.
+  /// Retries with a new resource, because a task may end, a remedy may change and the agent may
+  /// purge the trash.
   private Reply askAboutNew(
       String name, Maker maker, Operation operation, ValidRequests valid, Map<String, String> names)
       throws IOException, InterruptedException {
@@ -171,7 +171,7 @@ class OpenApiConformanceTest {
     }
   }
 
-  /// Whoever guesses a method learns which there are, and does nothing.
+  /// An unsupported method has no effect, and the response lists the allowed methods.
   @Test
   void otherMethodsAreRefusedAndTheRightOnesNamed() throws Exception {
     for (var path : new TreeSet<>(document.operations().stream().map(Operation::path).toList())) {
@@ -186,7 +186,7 @@ class OpenApiConformanceTest {
     }
   }
 
-  /// Those that a path takes, also where it is a thing's name for another one.
+  /// Returns the methods allowed for a path, including those of templates that match it as a name.
   private SortedSet<String> methods(String path) {
     var methods = new TreeSet<String>();
     for (var operation : document.operations()) {
@@ -209,7 +209,8 @@ class OpenApiConformanceTest {
         .isEqualTo(new TreeSet<>(document.operations().stream().map(Operation::toString).toList()));
   }
 
-  /// `` `GET`, `POST /api/v1/users` `` are two: a method without a path is of the next.
+  /// Parses a cell such as `` `GET`, `POST /api/v1/users` ``. A method without a path uses the next
+  /// path.
   private static List<String> operationsOf(String cell) {
     var operations = new ArrayList<String>();
     var methods = new ArrayList<String>();

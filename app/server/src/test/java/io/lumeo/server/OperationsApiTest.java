@@ -36,8 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The resources of operations, over a server as `lumeo up` starts it: a pool, and what looks after
-/// it.
+/// Tests the operations resources on a `lumeo up` server with a pool and its agent.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OperationsApiTest {
   private final HttpClient client = HttpClient.newHttpClient();
@@ -95,7 +94,7 @@ class OperationsApiTest {
     return running.orElseThrow();
   }
 
-  // --- asking
+  // --- requests
 
   private HttpResponse<String> send(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
@@ -120,7 +119,7 @@ class OperationsApiTest {
     return requireNonNull(Json.read(response.body().getBytes(StandardCharsets.UTF_8)));
   }
 
-  @SuppressWarnings("unchecked") // a test that is wrong about it fails
+  @SuppressWarnings("unchecked") // a wrong cast fails the test
   private List<Map<String, Object>> get(String path) throws IOException, InterruptedException {
     return (List<Map<String, Object>>) json(send("GET", path, ""), 200);
   }
@@ -299,7 +298,7 @@ class OperationsApiTest {
                 .containsKeys("decision", "reason", "threshold", "step"));
   }
 
-  // --- what was measured, and is foreseen
+  // --- metrics and forecasts
 
   @Test
   void whatWasMeasuredIsASeries() throws Exception {
@@ -349,7 +348,7 @@ class OperationsApiTest {
     assertThat(get("/alerts")).allSatisfy(alert -> assertThat(alert).containsKeys("id", "state"));
   }
 
-  // --- reports and the record
+  // --- reports and audit log
 
   @Test
   void aReportIsAPageWithoutScripts() throws Exception {
@@ -418,7 +417,7 @@ class OperationsApiTest {
     assertThat(back.get("text")).isEqualTo(((Map<?, ?>) json(before, 200)).get("text"));
   }
 
-  // --- who is let in
+  // --- authentication
 
   @Test
   void theOwnerComesInByALinkOnceAndWhatIsDoneIsWrittenDown() throws Exception {
@@ -468,7 +467,7 @@ class OperationsApiTest {
                       new InputStreamReader(response.body(), StandardCharsets.UTF_8))) {
                 in.lines().forEach(lines::add);
               } catch (IOException | java.io.UncheckedIOException _) {
-                lines.add("closed"); // as the test does in the end
+                lines.add("closed"); // expected at the end of the test
               }
             });
     var created = LumeoInProcess.run("volume create told 1M --dir DIR", directory);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What a distribution installs beside the program.
+/// Tests the support files that the packages install.
 class PackagingIT {
   private static final Path UNITS = Path.of(System.getProperty("lumeo.root"), "packaging/systemd");
   private static final Path UNIT = UNITS.resolve("lumeo-agent.service");
@@ -26,7 +26,7 @@ class PackagingIT {
   @ValueSource(strings = {"lumeo-agent.service", "lumeo-server.service", "lumeo-helper.service"})
   void systemdUnderstandsTheUnits(String name) throws IOException, InterruptedException {
     var unit = directory.resolve(name);
-    // Neither the program nor its user is where it will be; systemd looks for them.
+    // systemd checks for the executable and the user, which are not installed here.
     Files.writeString(
         unit,
         Files.readString(UNITS.resolve(name))
@@ -41,7 +41,7 @@ class PackagingIT {
     assertThat(said.lines().filter(line -> line.contains(name))).isEmpty();
   }
 
-  /// The drop-in that they share is found by the beginning of their names.
+  /// The shared drop-in is matched by unit name prefix.
   @ParameterizedTest
   @ValueSource(strings = {"master", "datanode", "gateway", "master@", "datanode@", "gateway@"})
   void theUnitsOfAClusterAreUnderstoodAndConfined(String role)
@@ -71,7 +71,8 @@ class PackagingIT {
         .hasContent(template.replace(" %i\n", "\n").replace("/%i.yaml", "/" + role + ".yaml"));
   }
 
-  /// What is left is what LVM and its file systems need, as the unit says: 5.8 of 10 is the most.
+  /// The unit keeps only the privileges that LVM and its file systems need. The exposure score must
+  /// not exceed 5.8 of 10.
   @Test
   void whatTheAgentCanDoWithoutIsTakenFromIt() throws IOException, InterruptedException {
     checkExposure(UNIT, 58);
@@ -82,7 +83,7 @@ class PackagingIT {
     checkExposure(UNITS.resolve("lumeo-helper.service"), 57);
   }
 
-  /// What others reach needs neither devices nor rights.
+  /// The network-facing service needs neither devices nor privileges.
   @Test
   void theServerCanDoNothingButServe() throws IOException, InterruptedException {
     checkExposure(SERVER, 15);
@@ -114,7 +115,7 @@ class PackagingIT {
         .contains("ExecReload=/bin/kill -HUP $MAINPID");
   }
 
-  /// The playbook makes that directory as root, and the nodes' user must not read it.
+  /// The playbook creates that directory as root, and the nodes' user must not read it.
   @Test
   void theBackupsRunAsRootWithTheAdministratorsDirectoryOfThePlaybook() throws IOException {
     var packaging = UNITS.resolve("..");

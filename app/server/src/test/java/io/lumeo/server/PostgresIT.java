@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// A server that remembers in a file is told by a line to remember in PostgreSQL.
+/// Tests moving a server's state from a file to PostgreSQL with one setting.
 @Execution(ExecutionMode.CONCURRENT)
 class PostgresIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
@@ -80,7 +80,7 @@ class PostgresIT {
         directory.resolve("lumeo.yaml"), directory.resolve("serve.log"), Map.of());
   }
 
-  /// What a command beside the server says.
+  /// Runs a command while the server is running and returns its output.
   private String lumeo(String... words) throws Exception {
     var command = new ArrayList<>(List.of(words));
     command.addAll(List.of("--config", directory.resolve("lumeo.yaml").toString()));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// `lumeo serve` as a process: what a configuration names is served and looked after by one.
+/// Tests the `lumeo serve` process, which both serves and manages the configured systems.
 @Execution(ExecutionMode.CONCURRENT)
 class ServeIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
@@ -111,7 +111,7 @@ class ServeIT {
         .contains("lumeo.yaml:4:10: server.listen: 0.0.0.0:9000 is reachable from other");
   }
 
-  /// A shell in a terminal that is closed: what was begun in it ends.
+  /// Emulates closing a terminal, which ends the processes started in it.
   private static final String TERMINAL =
       """
       import os, pty, sys

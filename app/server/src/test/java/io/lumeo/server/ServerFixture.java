@@ -29,13 +29,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A server as `lumeo up` starts it, with a little of everything, and a client of it.
+/// A `lumeo up` server with one resource of each kind, and a client for it.
 final class ServerFixture implements AutoCloseable {
   static final String PASSWORD = "correct horse battery";
 
   private static final long LARGE_BYTES = 128 << 20;
 
-  /// A pool that is hardly used is called full, so that there is an alert.
+  /// A very low usage threshold, so that an alert fires.
   private static final String MORE =
       """
       monitors: {pollInterval: 5s, maxPollInterval: 5s}
@@ -85,24 +85,24 @@ final class ServerFixture implements AutoCloseable {
     return server.routes();
   }
 
-  /// What it says of itself.
+  /// Returns the server's OpenAPI document.
   ApiDocument document() throws IOException, InterruptedException {
     return new ApiDocument(create("GET", "/api/v1/openapi.json", "").body());
   }
 
-  // --- asking
+  // --- requests
 
-  /// An answer.
+  /// An HTTP response.
   ///
-  /// @param type as `Content-Type` says it; empty when there is no body
-  /// @param location of what was made, or empty
-  /// @param body all of it, or the beginning of one that never ends
+  /// @param type the `Content-Type`; empty if there is no body
+  /// @param location the location of the created resource, or empty
+  /// @param body the whole body, or the start of an endless stream
   record Reply(int status, String type, String location, String body) {
     String mediaType() {
       return type.split(";", 2)[0];
     }
 
-    /// One field of the object that it is.
+    /// Returns a field of the JSON body.
     String field(String name) {
       return String.valueOf(object(body).get(name));
     }
@@ -120,7 +120,7 @@ final class ServerFixture implements AutoCloseable {
     }
   }
 
-  /// Asks as somebody who shows these headers, name after name and value.
+  /// Sends a request with the given headers, as alternating names and values.
   Reply ask(String method, String path, String body, String... shown)
       throws IOException, InterruptedException {
     var request =
@@ -146,7 +146,7 @@ final class ServerFixture implements AutoCloseable {
     }
   }
 
-  /// Asks as the owner.
+  /// Sends a request as the owner.
   Reply own(String method, String path, String body, String... more)
       throws IOException, InterruptedException {
     return ask(
@@ -156,8 +156,7 @@ final class ServerFixture implements AutoCloseable {
         Stream.concat(Stream.of("Authorization", owner), Stream.of(more)).toArray(String[]::new));
   }
 
-  /// The same of something that must go well, once the agent does not change the pool at the same
-  /// moment.
+  /// Sends an owner request that must succeed, retrying on conflicts with the agent.
   private Reply create(String method, String path, String body, String... more)
       throws IOException, InterruptedException {
     var reply = own(method, path, body, more);
@@ -168,7 +167,7 @@ final class ServerFixture implements AutoCloseable {
     return reply;
   }
 
-  /// As a page of its console says where it is from.
+  /// Returns the `Origin` that the web console sends.
   String origin() {
     return "http://127.0.0.1:" + port();
   }
@@ -177,7 +176,7 @@ final class ServerFixture implements AutoCloseable {
     return server.restAddress().getPort();
   }
 
-  /// Sends a request byte by byte, as no client would, and returns all that comes back.
+  /// Sends a raw request and returns the raw response.
   String send(String request) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
       socket.setSoTimeout((int) TestTimeouts.HANG.toMillis());
@@ -188,7 +187,7 @@ final class ServerFixture implements AutoCloseable {
 
   // --- migrations
 
-  /// Adds the system `rack`, and begins to move a volume between its pools. Returns the id.
+  /// Adds the system `rack`, starts a migration between its pools and returns the migration ID.
   String beginMigration() throws IOException, InterruptedException {
     var text =
         create("GET", "/api/v1/configuration", "")
@@ -206,17 +205,17 @@ final class ServerFixture implements AutoCloseable {
         .field("id");
   }
 
-  /// The id of one that is under way.
+  /// Returns the ID of a migration in progress.
   String anyMigration() throws IOException, InterruptedException {
     var all = (List<?>) tree(create("GET", "/api/v1/migrations", "").body());
     return String.valueOf(((Map<?, ?>) all.getFirst()).get("id"));
   }
 
-  // --- people
+  // --- users
 
   /// Adds a user and logs in.
   ///
-  /// @return what the browser shows from then on: a cookie, and what changes need besides
+  /// @return the session cookie and CSRF token
   Browser join(String name, String role) throws IOException, InterruptedException {
     create(
         "POST",
@@ -239,30 +238,30 @@ final class ServerFixture implements AutoCloseable {
     return new Browser(cookie, String.valueOf(object(response.body()).get("csrf")));
   }
 
-  /// What a browser has after it logged in.
+  /// The credentials of a browser session.
   record Browser(String cookie, String csrf) {
-    /// With all that a change needs.
+    /// Returns all headers required for a change.
     String[] whole() {
       return new String[] {"Cookie", cookie, "X-CSRF-Token", csrf};
     }
 
-    /// As a page from elsewhere can have it sent.
+    /// Returns only the cookie, as in a cross-site request.
     String[] cookieOnly() {
       return new String[] {"Cookie", cookie};
     }
   }
 
-  /// Makes a token.
+  /// Creates a token.
   Reply token(String role, String more) throws IOException, InterruptedException {
     return create(
         "POST", "/api/v1/tokens", "{\"name\": \"test\", \"role\": \"%s\"%s}".formatted(role, more));
   }
 
-  // --- a little of everything
+  // --- sample resources
 
-  /// Makes one of each thing that a path can name.
+  /// Creates one resource of each kind that a path can name.
   ///
-  /// @return what stands for `{…}` in paths
+  /// @return the values of the `{…}` path parameters
   Map<String, String> populate() throws IOException, InterruptedException {
     var pool = String.valueOf(first(awaitSome("/api/v1/systems/local/pools")).get("name"));
     var uuid = makeVolume("db");
@@ -324,7 +323,7 @@ final class ServerFixture implements AutoCloseable {
     return names;
   }
 
-  /// The alert of the pool's metadata, with a remedy.
+  /// Waits for the pool metadata alert and its remedy.
   Map<?, ?> awaitAlert() {
     return await()
         .until(
@@ -344,7 +343,7 @@ final class ServerFixture implements AutoCloseable {
     return String.valueOf(((Map<?, ?>) ((List<?>) alert.get("remedies")).getFirst()).get("id"));
   }
 
-  /// What is only there once the agent has looked around.
+  /// Waits for data that appears after the agent's first poll.
   private Reply awaitSome(String path) {
     return await().until(() -> create("GET", path, ""), reply -> !reply.body().equals("[]"));
   }
@@ -362,7 +361,7 @@ final class ServerFixture implements AutoCloseable {
     }
   }
 
-  /// Makes a volume, and returns its uuid.
+  /// Creates a volume and returns its UUID.
   private String makeVolume(String name) throws IOException, InterruptedException {
     var made =
         create(
@@ -372,9 +371,9 @@ final class ServerFixture implements AutoCloseable {
     return String.valueOf(((List<?>) object(made.body()).get("created")).getFirst());
   }
 
-  /// Puts something into the trash that has had its time there.
+  /// Creates an expired trash entry.
   ///
-  /// @return what it was called
+  /// @return its original name
   String discard() throws IOException, InterruptedException {
     var name = "discarded-" + System.nanoTime();
     makeVolume(name);
@@ -382,9 +381,9 @@ final class ServerFixture implements AutoCloseable {
     return name;
   }
 
-  /// Begins something that takes a moment.
+  /// Starts a short task.
   ///
-  /// @return its id
+  /// @return the task ID
   String beginTask() throws IOException, InterruptedException {
     return create("POST", "/api/v1/systems/local/volumes/large/trim", "", "Prefer", "respond-async")
         .field("id");

@@ -17,7 +17,7 @@ final class SkippingTime implements TimeSource {
     this.start = start;
   }
 
-  /// Moves the clock forward and wakes all who wait.
+  /// Advances the clock and wakes all waiting threads.
   void skip(Duration time) {
     offsetNanos.addAndGet(time.toNanos());
     wakeups.forEach(Wakeup::wake);

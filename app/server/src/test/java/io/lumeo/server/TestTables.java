@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// The tables that people wrote for tests.
+/// Loads hand-written test tables.
 final class TestTables {
   private TestTables() {}
 
-  /// The lines of one, without comments.
+  /// Returns the lines of a table, without comments.
   static List<String> lines(String name) throws IOException {
     try (var in = TestTables.class.getResourceAsStream(name)) {
       if (in == null) {

@@ -38,17 +38,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A kind of system that production code has never heard of, [FakeDriver], works with commands,
-/// REST, policies, growth, alerts and reports. It is configured by its `kind` alone.
+/// Verifies that a third-party driver, [FakeDriver], works with commands, REST, policies,
+/// auto-extend, alerts and reports. Only its `kind` is configured.
 class ThirdPartyDriverTest {
-  /// A shelf is filled at once here. For a while that alert would hide the one that is awaited.
+  /// The test fills a shelf instantly, and the burst alert would temporarily inhibit the expected
+  /// alert.
   private static final String NO_BURSTS =
       "alerts: {rules: {pool-filling-fast: {enabled: false}}}\n";
 
   private static final long MIB = 1 << 20;
   private static final String RACK = "/systems/rack";
 
-  /// Words of the other two drivers, which must not show in what is said of this one.
+  /// Terms specific to the other two drivers, which must not appear in output about this one.
   private static final String FOREIGN =
       "(?i:lvm|\\b(lvs|vgs|nbd)\\b|volume group|thin pool)|Lumeo pool";
 
@@ -467,7 +468,7 @@ class ThirdPartyDriverTest {
         .asInstanceOf(LIST)
         .contains("Screw another board to upper.");
 
-    // Pasted where nothing else names the configuration.
+    // The command must work when pasted into a shell with no configuration set.
     var doctor = match("lumeo (doctor [^#]*) #", awaitAlert().get("next") + "");
     assertThat(LumeoInProcess.run(doctor, directory).output()).contains("Screw another board");
     assertThat(api.ask("GET", RACK, "").get("commandOptions"))
@@ -556,7 +557,7 @@ class ThirdPartyDriverTest {
     return alert().orElseThrow();
   }
 
-  /// Lets the agent's time pass quickly until the condition holds.
+  /// Fast-forwards the agent's clock until the condition holds.
   private void eventually(Callable<Boolean> condition) {
     await()
         .until(() -> {
@@ -565,7 +566,7 @@ class ThirdPartyDriverTest {
         });
   }
 
-  /// In the place of the signal that a command sends to the agent.
+  /// Replaces the reload signal that a command sends to the agent.
   private void reload() throws InterruptedException {
     try {
       var text = Json.writeString(Files.readString(directory.resolve("lumeo.yaml")));

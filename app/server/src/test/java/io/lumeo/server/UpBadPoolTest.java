@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `lumeo up` does with files that are not the pool they should be: it says so in one line,
-/// ends with the documented code, and leaves the files, the names among them, as they were.
+/// Tests `lumeo up` on invalid pool files: it prints a one-line error, exits with the documented
+/// code and leaves all files, including the catalog, unchanged.
 class UpBadPoolTest {
   private static final int MIB = 1 << 20;
 

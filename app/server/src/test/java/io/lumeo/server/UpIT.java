@@ -58,7 +58,7 @@ class UpIT {
     }
   }
 
-  /// The first thing that a newcomer types.
+  /// The first command that a new user runs.
   @Test
   void withoutADirectoryThePoolIsInLumeoData() throws Exception {
     try (var up = LumeoProcess.upIn(scratch)) {

@@ -14,8 +14,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What a valid request of each operation is: as the document describes it, with what people wrote
-/// into `valid-requests.txt`.
+/// Builds a valid request for each operation from the OpenAPI document and `valid-requests.txt`.
 final class ValidRequests {
   private static final Pattern NAMED = Pattern.compile("\\{(\\w+)}");
 
@@ -23,7 +22,7 @@ final class ValidRequests {
   private final Set<String> unused;
   private final Map<String, String> names;
 
-  /// @param names what stands for `{…}`
+  /// @param names the values of the `{…}` placeholders
   ValidRequests(Map<String, String> names) throws IOException {
     this.names = names;
     for (var line : TestTables.lines("valid-requests.txt")) {
@@ -33,13 +32,13 @@ final class ValidRequests {
     this.unused = new HashSet<>(particulars.keySet());
   }
 
-  /// The path without a query. What lies in the trash is another volume.
+  /// Returns the path without a query. Trash paths use a different volume.
   String path(Operation operation) {
     return fill(
         operation.path().replace("/trash/{volume}", "/trash/{removed}"), ValidRequests::encoded);
   }
 
-  /// The query with its question mark, or nothing.
+  /// Returns the query string including `?`, or an empty string.
   String query(Operation operation) {
     var particular = particular(operation);
     return particular.startsWith("?")
@@ -47,7 +46,7 @@ final class ValidRequests {
         : "";
   }
 
-  /// The body, or nothing.
+  /// Returns the body, or an empty string.
   String body(Operation operation) {
     return fill(particular(operation).replaceFirst("^\\?\\S* ?", ""), name -> name);
   }
@@ -57,7 +56,7 @@ final class ValidRequests {
     return particulars.getOrDefault(operation.toString(), "");
   }
 
-  /// Lines of which nobody asked.
+  /// Returns the lines that were never used.
   Set<String> unused() {
     return unused;
   }

@@ -60,7 +60,7 @@ class AgentCommandCountTest {
     assertThat(agent.round()).isEmpty();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
-    agent.work.monitor(); // reads what the snapshots of that round have changed
+    agent.work.monitor(); // picks up the changes from that round's snapshots
     ran.clear();
   }
 
@@ -85,7 +85,7 @@ class AgentCommandCountTest {
     agent.work.snapshot();
     assertThat(ran)
         .containsExactly(
-            "lvm fullreport", // What is due, and may it be taken?
+            "lvm fullreport", // Find and validate the snapshots that are due.
             "grep", // Is it found by its UUID at boot?
             "lsblk", // Is it mounted through another device?
             "lvm fullreport",
@@ -100,6 +100,6 @@ class AgentCommandCountTest {
             "lvm vgcfgbackup",
             "lvm lvcreate",
             "lvm fullreport",
-            "lvm fullreport"); // What is no longer kept?
+            "lvm fullreport"); // Find expired snapshots.
   }
 }

@@ -79,13 +79,13 @@ class AgentComponentsTest {
     }
   }
 
-  /// Else it would never delete anything.
+  /// Otherwise it would never delete anything.
   @Test
   void aMachineThatIsOffAtNightBelievesItsClockSoon(@TempDir Path directory) throws Exception {
     var time = new ManualTime(AgentFixture.START);
     try (var state = StateDatabase.open(directory.resolve("state.db"))) {
       assertThat(ClockJumpDetector.open(time, state).recentJump()).isZero();
-      time.set(Instant.EPOCH); // its battery is empty
+      time.set(Instant.EPOCH); // the clock battery is dead
       var watch = ClockJumpDetector.open(time, state);
       assertThat(watch.recentJump()).isNegative();
       time.set(AgentFixture.START.plus(Duration.ofHours(9)));
@@ -171,7 +171,7 @@ class AgentComponentsTest {
     assertThat(succeeded).hasValue(2);
   }
 
-  /// Prometheus takes a counter that falls for one that began anew.
+  /// Prometheus treats a decreasing counter as a reset.
   @Test
   void countsOfRunsNeverFall(@TempDir Path directory) throws Exception {
     var task = RecurringTask.snapshot("hourly");

@@ -67,7 +67,7 @@ public final class AgentFixture implements AutoCloseable {
             () -> configuration);
   }
 
-  /// What a configuration with these sections says; hosts and the rest are added.
+  /// Parses a configuration with these sections, adding hosts and other defaults.
   public static Configuration configuration(String sections) {
     return configuration(Path.of("/var/lib/lumeo"), sections);
   }
@@ -85,7 +85,7 @@ public final class AgentFixture implements AutoCloseable {
     return read(text);
   }
 
-  /// What a whole configuration says.
+  /// Parses a complete configuration.
   static Configuration read(String text) {
     return switch (new ConfigurationReader()
         .read(List.of(new ConfigFileText("lumeo.yaml", text)))) {
@@ -95,7 +95,7 @@ public final class AgentFixture implements AutoCloseable {
     };
   }
 
-  /// Puts other sections in force.
+  /// Applies a configuration with these sections.
   public Configuration configure(String sections) {
     configuration = configuration(directory, sections);
     return configuration;
@@ -122,7 +122,7 @@ public final class AgentFixture implements AutoCloseable {
     return new RunContext(host, state(isDry), ForecastSource.none(), () -> false);
   }
 
-  /// The state, with a service that is dry or not.
+  /// Returns the agent state, optionally in dry-run mode.
   public AgentState state(boolean isDry) {
     return new AgentState(
         database,
@@ -144,13 +144,13 @@ public final class AgentFixture implements AutoCloseable {
     return state.problems();
   }
 
-  /// The process ends and another begins.
+  /// Simulates a process restart.
   public void restart() throws IOException {
     close();
     open();
   }
 
-  /// A host of that system, on which any command succeeds and says nothing.
+  /// Returns a host for the system on which every command succeeds without output.
   public static ManagedHost host(StorageSystem system) {
     return host(system, ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success("")));
   }
@@ -177,7 +177,7 @@ public final class AgentFixture implements AutoCloseable {
     return records(verb).stream().map(one -> one.entry().result()).toList();
   }
 
-  /// Whether the record is what was written.
+  /// Returns whether the audit log passes verification.
   public boolean isIntact() throws IOException {
     return audit.verify() instanceof AuditChainStatus.Intact;
   }

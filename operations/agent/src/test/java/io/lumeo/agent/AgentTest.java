@@ -49,7 +49,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The whole process, with hosts in memory and time that the test moves.
+/// Tests the whole agent with in-memory hosts and a manual clock.
 class AgentTest {
   @TempDir Path directory;
   private final ManualTime time = new ManualTime(AgentFixture.START);
@@ -60,7 +60,7 @@ class AgentTest {
   private Agent agent;
   private Thread running;
 
-  /// A monitoring that remembers what it was shown.
+  /// A monitoring listener that records its calls.
   private static final class RecordingMonitoring implements MonitoringListener {
     final List<PollResult> looks = new CopyOnWriteArrayList<>();
     final List<Instant> broke = new CopyOnWriteArrayList<>();
@@ -140,7 +140,7 @@ class AgentTest {
     home = systems.get("one").contents().volume("vg0/home").orElseThrow().uuid();
   }
 
-  /// What the configuration says of a database.
+  /// Returns the database section of the configuration.
   String database() {
     return "";
   }
@@ -269,7 +269,7 @@ class AgentTest {
 
     assertThat(time.instant()).isAfter(began);
     assertThat(system("one").contents().snapshotsOf(home)).hasSize(1);
-    await().until(() -> shown().snapshotsOf(home).size() == 1); // though time stands still
+    await().until(() -> shown().snapshotsOf(home).size() == 1); // although the clock does not advance
     await().until(() -> watching.performed.size() > 1);
     assertThat(watching.looks).allMatch(PollResult.Success.class::isInstance);
     assertThat(records("agent.start")).hasSize(1);
@@ -461,7 +461,7 @@ class AgentTest {
         });
   }
 
-  /// Only a new start helps against a thread that hangs.
+  /// Only a restart recovers from a hung thread.
   @Test
   void theWatchdogIsFedAsLongAsEverythingComesRound() throws Exception {
     var told = ScriptedCommandRunner.answering(_ -> ScriptedCommandRunner.success(""));
@@ -474,7 +474,7 @@ class AgentTest {
       time.pass(Duration.ofMinutes(5));
       await().until(() -> watching.performed.size() > before);
     }
-    reloaded(); // whatever was to be told before this has been
+    reloaded(); // all earlier notifications have been sent
     var fed = told.executed().size();
     reloaded();
     reloaded();
@@ -555,7 +555,7 @@ class AgentTest {
         });
   }
 
-  /// Has a table take no more rows, as on a full disk.
+  /// Makes inserts into a table fail, as on a full disk.
   void fill(String table) {
     change(
         "CREATE TRIGGER full_disk BEFORE INSERT ON %s BEGIN SELECT RAISE(ABORT, 'disk is full'); END"

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A file system that is full and cannot grow: ext4 refuses while it has an error on record.
+/// Tests a full file system that cannot grow: ext4 rejects a resize while it has a recorded error.
 class FileSystemResizeFailureTest {
   @TempDir Path directory;
   private AgentFixture place;

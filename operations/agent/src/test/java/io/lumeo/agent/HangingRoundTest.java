@@ -32,7 +32,7 @@ class HangingRoundTest {
   private final SimulatedHost host = new SimulatedHost();
   private final CountDownLatch hangs = new CountDownLatch(1);
 
-  /// The first snapshot never comes about.
+  /// Hangs on the first snapshot command.
   private final class Hanging implements CommandRunner {
     @Override
     public String host() {
@@ -77,7 +77,7 @@ class HangingRoundTest {
             .formatted(directory, deadline));
   }
 
-  /// An agent on a thread of its own.
+  /// Runs an agent on a separate thread.
   private final class Running implements AutoCloseable {
     private final Agent agent;
     private final Thread thread;

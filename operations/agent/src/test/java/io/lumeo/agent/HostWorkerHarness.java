@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 
-/// An agent's whole work for one host, with the real driver of LVM: for tests, which call its
-/// rounds in place of its threads.
+/// Runs the agent's jobs for one host with the real LVM driver. Tests invoke the rounds directly
+/// instead of starting threads.
 final class HostWorkerHarness {
   final ManagedHost setup;
   final HostWorker work;
 
-  /// @param commands of the host that is looked after
-  /// @param directory where its journals and locks are
+  /// @param commands the command runner of the managed host
+  /// @param directory the directory for journals and locks
   HostWorkerHarness(AgentFixture place, CommandRunner commands, Path directory, Random random) {
     this(place, commands, directory, random, new InstallationId("0123456789abcdef"));
   }
 
-  /// One of several installations that look after the host.
+  /// Creates one of several installations that manage the host.
   HostWorkerHarness(
       AgentFixture place,
       CommandRunner commands,
@@ -53,9 +53,9 @@ final class HostWorkerHarness {
     place.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
   }
 
-  /// What the loops of an agent do, in a row. One that fails keeps no other from its round.
+  /// Runs one round of each agent loop in sequence. A failure does not stop the other loops.
   ///
-  /// @return what failed
+  /// @return the failures
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
     for (var loop :
@@ -69,7 +69,7 @@ final class HostWorkerHarness {
     return failed;
   }
 
-  /// Sees nothing and foresees nothing.
+  /// Ignores all events and provides no forecasts.
   static final class NoOpMonitoring implements MonitoringListener {
     private final ForecastSource none = ForecastSource.none();
 

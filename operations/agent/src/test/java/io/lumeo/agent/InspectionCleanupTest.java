@@ -46,7 +46,7 @@ class InspectionCleanupTest {
     place.close();
   }
 
-  /// The connection is lost when the clone of an inspection is to be removed.
+  /// Drops the connection when the inspection clone is about to be removed.
   private final class Remote implements CommandRunner {
     @Override
     public String host() {

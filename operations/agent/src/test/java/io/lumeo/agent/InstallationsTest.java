@@ -62,7 +62,7 @@ class InstallationsTest {
       assertThat(agent.round()).isEmpty();
     }
 
-    /// Whose each snapshot on the host is, as this installation sees it.
+    /// Returns the owner of each snapshot on the host, as seen by this installation.
     List<String> owners() throws Exception {
       return VolumeSelection.snapshots(agent.setup.system().inventory(), Set.of()).stream()
           .map(RetentionCandidate::owner)

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Commands that go through all of a volume take hours, and some never end.
+/// Tests commands that process a whole volume, which can take hours or hang.
 class LongCommandsTest {
   private static final String RULES =
       """
@@ -48,7 +48,7 @@ class LongCommandsTest {
   private final SimulatedHost host = new SimulatedHost();
   private HostWorkerHarness agent;
 
-  /// The program that takes long, and what happens meanwhile.
+  /// The slow program, and the action to run while it executes.
   private String program = "";
 
   private Happening meanwhile = _ -> {};

@@ -4,8 +4,7 @@ import io.lumeo.agent.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Time that stands still until a test moves it. Those who wait are woken when their time has come.
-/// Safe for use by several threads.
+/// A clock that only a test advances. Waiting threads wake at their deadlines. Thread-safe.
 public final class ManualTime implements TimeSource {
   private Instant instant;
   private long nanos;
@@ -24,21 +23,21 @@ public final class ManualTime implements TimeSource {
     return nanos;
   }
 
-  /// Time passes.
+  /// Advances the clock.
   public synchronized void pass(Duration duration) {
     instant = instant.plus(duration);
     nanos += duration.toNanos();
     notifyAll();
   }
 
-  /// Time passes until `until`, if that is not yet.
+  /// Advances the clock to `until` if that is in the future.
   public synchronized void passUntil(Instant until) {
     if (until.isAfter(instant)) {
       pass(Duration.between(instant, until));
     }
   }
 
-  /// Somebody sets the clock; no time passes.
+  /// Sets the wall clock without advancing monotonic time.
   public synchronized void set(Instant other) {
     instant = other;
   }

@@ -17,13 +17,13 @@ class PrefetchTest {
   private static final HostCommand STATUS = HostCommand.of("dmsetup", "status");
   private static final HostCommand COUNTERS = HostCommand.of("cat", "/proc/diskstats");
 
-  /// What was asked at each way to the host.
+  /// The commands sent in each round trip.
   private final List<List<HostCommand>> ways = new ArrayList<>();
 
   private final CommandRunner host =
       new InstrumentedCommands(new Far(new ArrayList<>()), TimeSource.system());
 
-  /// Another host, with what it was asked ahead.
+  /// A remote host with its prefetched commands.
   private final class Far implements CommandRunner {
     private final List<HostCommand> answered;
 
@@ -68,7 +68,7 @@ class PrefetchTest {
     prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS, COUNTERS));
 
-    // Who asks again is to hear how it is then.
+    // A repeated command must return fresh results.
     prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).hasSize(2);
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SecretRegistryTest {
   @TempDir Path directory;
 
-  /// It is read when it is used, so it can change without a reload.
+  /// A secret is read on use, so it can change without a reload.
   @Test
   void aChangedSecretIsKnownOnceItIsUsed() throws IOException {
     var configuration =

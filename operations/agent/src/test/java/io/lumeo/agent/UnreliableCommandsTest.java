@@ -31,7 +31,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class UnreliableCommandsTest {
-  /// So many times is each host let down.
+  /// The number of faults injected per host.
   private static final int RUNS = 50;
 
   private static final String RULES =
@@ -89,7 +89,7 @@ class UnreliableCommandsTest {
           coolDown: 30m
       """;
 
-  /// One host and the agents that look after it one after the other.
+  /// One host and the successive agents that manage it.
   private static final class Simulation implements AutoCloseable {
     private final Path directory;
     private final AgentFixture place;
@@ -115,7 +115,7 @@ class UnreliableCommandsTest {
       host.thin("home", "pool", 100).with("ext4", "/home");
       host.thin("mail", "pool", 100).with("xfs", "");
       host.beforeEachChange(arguments -> {
-        // The clone of an inspection comes and goes with that, which has its own lines.
+        // An inspection clone is covered by the audit records of its inspection.
         var isInspection = arguments.toString().contains("lumeo-verify-");
         if (!isInspection && place.recorder().open("host").isEmpty()) {
           unrecorded.add(arguments);
@@ -128,7 +128,7 @@ class UnreliableCommandsTest {
       return new HostWorkerHarness(place, host, directory, random);
     }
 
-    /// One who is killed is followed by another.
+    /// Runs a round, restarting the agent if it is killed.
     void round() throws IOException, InterruptedException {
       try {
         assertThat(agent.round())
@@ -151,7 +151,7 @@ class UnreliableCommandsTest {
     }
   }
 
-  /// A host for each seed, and fifty times something befalls a command on each.
+  /// Uses one host per seed and injects fifty command faults on each.
   @SeededTest(seeds = 1, nightly = 20)
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
     try (var story = new Simulation(random)) {
@@ -184,7 +184,8 @@ class UnreliableCommandsTest {
     }
   }
 
-  /// Somebody is told, or the growth is open in the record, which the next agent looks at first.
+  /// A partial extension must be reported or still open in the audit log, which the next agent
+  /// checks first.
   private static void checkHalfGrown(Simulation story) {
     if (story.host.isHalfGrown()) {
       assertThat(
@@ -198,7 +199,7 @@ class UnreliableCommandsTest {
     var records = story.place.records();
     var unended = new HashSet<>(hashes(records, true));
     unended.removeAll(hashes(records, false));
-    // A hook's line is closed once its process is gone, and a kill that is only played ends none.
+    // A hook's audit record is closed when its process exits, and a simulated kill ends no process.
     assertThat(unended)
         .allMatch(hash -> hash.startsWith("process-"))
         .hasSizeLessThanOrEqualTo(story.kills);
@@ -216,8 +217,8 @@ class UnreliableCommandsTest {
         .collect(Collectors.toSet());
   }
 
-  /// Each hour has its run, or was skipped and counted; the last ones have made their snapshots,
-  /// for which no lock can have been left.
+  /// Each hour has a run or a counted skip. The last runs created their snapshots, which shows that
+  /// no lock leaked.
   private static void checkRuns(Simulation story, String policy) {
     var hourly = RecurringTask.snapshot(policy);
     var runs = story.place.runs();

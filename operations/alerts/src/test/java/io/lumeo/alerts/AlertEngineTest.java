@@ -45,7 +45,7 @@ class AlertEngineTest {
   private StateDatabase database;
   private AlertEngine alerting;
 
-  /// Where it is remembered.
+  /// Returns the location of the state database.
   StateLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
@@ -164,7 +164,7 @@ class AlertEngineTest {
     assertThat(mail.messages).hasSize(1);
   }
 
-  /// As on a full disk.
+  /// Enables or disables writes to simulate a full disk.
   private void letStateTakeWrites(boolean takesThem) {
     for (var table : List.of("alert", "alert_outbox")) {
       for (var change : List.of("INSERT", "DELETE")) {
@@ -175,13 +175,13 @@ class AlertEngineTest {
     }
   }
 
-  /// What has a table refuse a change.
+  /// Returns SQL that makes a table reject a change.
   String refusing(String name, String change, String table) {
     return "CREATE TRIGGER %s BEFORE %s ON %s BEGIN SELECT RAISE(ABORT, 'full'); END"
         .formatted(name, change, table);
   }
 
-  /// What has it take the change again.
+  /// Returns SQL that makes the table accept the change again.
   String taking(String name, String table) {
     return "DROP TRIGGER " + name;
   }
@@ -253,7 +253,7 @@ class AlertEngineTest {
             MetricSample.of(
                 "lumeo_alerts_sent_total", Map.of("channel", "mail", "result", "failed"), 12));
 
-    // The alert about it neither ends nor begins anew because somebody has started the agent.
+    // An agent restart neither resolves the alert nor fires it again.
     restart();
     var failing = MetricSample.of("lumeo_alert_channel_failing", Map.of("channel", "mail"), 1);
     assertThat(alerting.observations()).contains(failing);
@@ -422,8 +422,8 @@ class AlertEngineTest {
         .satisfies(delivery -> assertThat(delivery.reason()).contains("no longer has a ping URL"));
   }
 
-  /// Whatever fails and whenever the process is restarted: what arrives is a story that makes
-  /// sense, and at its end nothing is owed.
+  /// Despite random failures and restarts, the notification sequence is consistent and nothing
+  /// remains undelivered.
   @SeededTest(seeds = 10)
   void noRestartAndNoRefusalBreaksTheStory(Random random) throws IOException {
     for (var look = 0; look < 60; look++) {

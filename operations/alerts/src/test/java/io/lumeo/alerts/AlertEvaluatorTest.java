@@ -267,8 +267,8 @@ class AlertEvaluatorTest {
     assertThat(seen.state.alerts()).isEmpty();
   }
 
-  /// Whatever the values do, and whether or not the state went through the database in between: an
-  /// end is told after a beginning only, and the same is not told twice.
+  /// For any values, with or without a database round trip, an alert resolves only after firing and
+  /// no notification is duplicated.
   @SeededTest(seeds = 10, nightly = 30)
   void notificationSequenceIsConsistent(Random random) {
     var told = new HashMap<String, Integer>();

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Messages to be sent, and channels that take them.
+/// Alert messages and channels for tests.
 public final class AlertFixtures {
   public static final Instant AT = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -60,7 +60,7 @@ public final class AlertFixtures {
         kind == AlertNotification.Kind.RESOLVED ? AT : null);
   }
 
-  /// An alert that has fired at its third step since a moment.
+  /// Creates an alert that is firing at its third threshold.
   static Alert alert(String rule, SortedMap<String, String> labels, double value, Instant since) {
     return Alert.initial(rule, labels, since)
         .withObservation(MetricSample.of("", labels, value))
@@ -71,12 +71,12 @@ public final class AlertFixtures {
     return new SecretSource.Written(Secret.of(secret.toString()));
   }
 
-  /// Reads the secrets that are written out.
+  /// Returns a context that resolves inline secrets.
   public static ChannelContext context(ProgramRunner programs, InstantSource clock) {
     return new ChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
   }
 
-  /// A channel that keeps what it is given, or refuses it.
+  /// A channel that records or rejects messages.
   static final class RecordingChannel implements NotificationChannel {
     final List<AlertMessage> messages = new ArrayList<>();
     private final String name;

@@ -94,7 +94,7 @@ class BuiltInAlertRulesTest {
     }
   }
 
-  /// A place that no label fills would be told as a question mark.
+  /// A placeholder without a matching label would render as a question mark.
   @Test
   void everyPlaceInATextIsALabelOfTheRulesMetrics() {
     var labels = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, Metric::labels));
@@ -140,7 +140,7 @@ class BuiltInAlertRulesTest {
         .isEqualTo("Shelf upper on rack has failed");
   }
 
-  /// The others can fire for any system, whose driver says where to look.
+  /// The other rules can fire for any system, whose driver supplies the diagnostic advice.
   @Test
   void onlyLvmProblemsMentionLvmTools() {
     assertThat(BuiltInAlertRules.defaults())
@@ -151,7 +151,7 @@ class BuiltInAlertRulesTest {
             "DeviceMissing", "SnapshotInvalid", "PoolNotMonitored", "GroupCannotExtend");
   }
 
-  /// A rule knows no host, so a command of its own would go around the planner.
+  /// A rule has no host context, so a modifying command would bypass the planner.
   @Test
   void ruleCommandsAreReadOnly() {
     var looks =

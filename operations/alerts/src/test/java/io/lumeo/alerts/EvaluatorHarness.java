@@ -19,7 +19,7 @@ public final class EvaluatorHarness {
       new AlertEvaluation(AlertState.empty(), Optional.empty(), List.of());
   final List<String> notifications = new ArrayList<>();
 
-  /// Looks at what is there now.
+  /// Evaluates the rules against the given samples.
   EvaluatorHarness evaluate(MetricSample... observations) {
     last = AlertEvaluator.evaluate(state, List.of(observations), settings, now);
     state = last.state();
@@ -44,7 +44,7 @@ public final class EvaluatorHarness {
     return after(Duration.ofMinutes(minutes));
   }
 
-  /// What was told since this was last asked.
+  /// Returns the notifications sent since the last call.
   List<String> notifications() {
     var since = List.copyOf(notifications);
     notifications.clear();
@@ -59,7 +59,7 @@ public final class EvaluatorHarness {
     return MetricSample.of("lumeo_host_up", Map.of("host", host), 0);
   }
 
-  /// How full the snapshot `db-snap` of host `db1` is.
+  /// Returns a usage sample for snapshot `db-snap` on host `db1`.
   static MetricSample snapshot(double ratio) {
     return snapshot("db1", "db-snap", ratio);
   }

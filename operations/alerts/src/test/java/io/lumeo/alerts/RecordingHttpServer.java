@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// A web server that keeps what is posted to it.
+/// An HTTP server that records POST requests.
 public final class RecordingHttpServer implements AutoCloseable {
   public record Request(
       String method, String path, Map<String, List<String>> headers, String body) {

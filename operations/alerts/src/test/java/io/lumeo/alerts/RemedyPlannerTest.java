@@ -136,7 +136,7 @@ class RemedyPlannerTest {
         .isEqualTo(DisplayStatus.CRITICAL);
     assertThat(statuses.fileSystem()).isEqualTo(new UsageThresholds(0.9, 0.95));
 
-    // What only waits for its end hides nothing.
+    // An alert that is about to resolve inhibits nothing.
     assertThat(AlertFix.of(poolDataFull(look(full.state(), List.of())).alert(), List.of()))
         .extracting(AlertFix::action)
         .startsWith(AlertFix.Action.EXTEND);

@@ -10,7 +10,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/// A certificate for `hook.example` and for 127.0.0.1, and the trust in it.
+/// A certificate for `hook.example` and 127.0.0.1, with an SSL context that trusts it.
 public record TestCertificate(Path file, SSLContext context) {
   public static final String PASSWORD = "changeit";
 

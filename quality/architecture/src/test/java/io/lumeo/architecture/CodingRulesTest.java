@@ -109,8 +109,7 @@ class CodingRulesTest {
             .callMethod(Thread.class, "ofVirtual"));
   }
 
-  /// Databind takes longer to start than a command may take in all; `JsonRecordMapper` is the
-  /// mapper.
+  /// Databind's startup alone exceeds a command's time budget; use `JsonRecordMapper`.
   @Test
   void thereIsOneMapper() {
     check(noClasses().should().dependOnClassesThat().resideInAPackage("tools.jackson.databind.."));

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// Capabilities, not kinds: nothing above the drivers can find out what kind a system or pool is.
+/// Verifies that code above the drivers depends on capabilities and cannot determine the kind of a
+/// system or pool.
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
       "lvm\\..*|pools\\..*|service.client.DirectoryPoolSystem|service.local.HostResolver";
 
-  /// What exists only for LVM or measures it: its tuning, its tools for block devices.
+  /// LVM-specific code: tuning, benchmarks and block device tools.
   private static final String LVM_VERBS =
       "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|NbdVolumeInspector)";
 

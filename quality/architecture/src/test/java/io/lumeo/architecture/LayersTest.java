@@ -25,12 +25,12 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/// The arrows of ARCHITECTURE.md: which package may know which.
+/// Enforces the package dependencies of ARCHITECTURE.md.
 class LayersTest {
   private static final Pattern MODULE = Pattern.compile("io\\.lumeo\\.(cluster\\.)?\\w+");
 
-  /// What the agent wires: everything of `manage` but the drivers. Its three packages know one
-  /// another.
+  /// The agent's dependencies: all of `manage` except the drivers. Its three packages may use each
+  /// other.
   private static final Set<String> AGENT =
       Set.of(
           "http",
@@ -50,8 +50,8 @@ class LayersTest {
           "reports.doctor",
           "reports");
 
-  /// Package → the packages of ours that it may use besides itself. What is not a key does not
-  /// exist, and what is not in a value is not known there.
+  /// Maps each package to the other Lumeo packages that it may use. Unlisted packages and
+  /// dependencies are forbidden.
   private static final Map<String, Set<String>> ARROWS =
       new TreeMap<>(
           Map.ofEntries(
@@ -461,7 +461,7 @@ class LayersTest {
     return "io.lumeo." + leaf;
   }
 
-  /// The nearest enclosing package that has arrows of its own.
+  /// Returns the nearest enclosing package that has a dependency rule.
   private static String layerOf(JavaClass type) {
     return ARROWS.keySet().stream()
         .map(LayersTest::ours)

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Only the CLI spells commands, and no code recognizes Lumeo's own messages (decision 0025).
+/// Verifies that only the CLI formats command lines and that no code matches on Lumeo's own
+/// messages (decision 0025).
 class ProblemsAreDataTest {
   private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^\\s*//.*");
 

@@ -19,7 +19,7 @@ final class ProductionCode {
 
   static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// Every main class of every module; tests and what JMH generates are free to do as they must.
+  /// The main classes of all modules. Tests and JMH-generated code are exempt.
   static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(location -> !location.contains("jmh_generated"))

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that apply to every file of the repository.
 class RepositoryTest {
-  /// A URL of a place that serves packages: where they come from is the machine's business, not the
-  /// project's. The one host of this form that is allowed names Maven's XML schemas.
+  /// Matches a package registry URL. Registries are configured per machine, not in the project.
+  /// Only the host of Maven's XML schemas is allowed.
   private static final Pattern REGISTRY =
       Pattern.compile(
           "https?://(?!maven\\.apache\\.org/(POM|SETTINGS|xsd)/)"
@@ -56,7 +56,8 @@ class RepositoryTest {
     assertThat(linesMatching(MACHINE_PATH)).isEmpty();
   }
 
-  /// A command of LVM's goes around the guards, so a message quotes one only where Lumeo has none.
+  /// Raw LVM commands bypass validation, so a message may quote one only if Lumeo has no
+  /// equivalent.
   @Test
   void messagesQuoteOnlyTheCommandsThatLumeoLacks() throws IOException {
     var quoted = new TreeSet<String>();
@@ -74,17 +75,17 @@ class RepositoryTest {
     assertThat(quoted)
         .containsExactlyInAnyOrder(
             "SnapshotCopyPlanner.java: lvchange --zero",
-            "LvmHealthEvaluator.java: lvchange --refresh", // of a RAID
+            "LvmHealthEvaluator.java: lvchange --refresh", // for RAID
             "LvmHealthEvaluator.java: lvchange --syncaction",
             "LvmHealthEvaluator.java: lvchange -ay --config",
-            "LvmHealthEvaluator.java: lvconvert --repair", // of a RAID
+            "LvmHealthEvaluator.java: lvconvert --repair", // for RAID
             "LvmHealthEvaluator.java: vgimport %s",
             "LvmChangeValidator.java: lvchange --alloc",
             "LvmChangeValidator.java: lvconvert --uncache",
             "LvmChangeValidator.java: vgcfgrestore --list",
             "LvmChangeValidator.java: vgchange -p",
             "LvmChangeValidator.java: vgrename %s",
-            "LvmPlanner.java: lvreduce --resizefs", // LVM's volumes are not shrunk from here
+            "LvmPlanner.java: lvreduce --resizefs", // Lumeo does not shrink LVM volumes
             "ThinPoolPlanner.java: lvconvert --repair"); // without a spare
   }
 
@@ -149,7 +150,7 @@ class RepositoryTest {
         .allMatch(Files::isExecutable);
   }
 
-  /// NullAway looks at what is marked, so what is not would be checked by nobody.
+  /// NullAway checks only marked code.
   @Test
   void everyClassOfEveryModuleIsNullMarked() throws IOException {
     var production =
@@ -158,7 +159,7 @@ class RepositoryTest {
     assertThat(production).allMatch(RepositoryTest::isNullMarked);
   }
 
-  /// By its module, or where there is none by its package.
+  /// Checks the module, or the package if there is no module.
   private static boolean isNullMarked(Path source) {
     for (var directory = source.getParent(); ; directory = directory.getParent()) {
       var marks = directory.endsWith("java") ? "module-info.java" : "package-info.java";
@@ -213,7 +214,7 @@ class RepositoryTest {
     return found;
   }
 
-  /// The files of the repository, by git: those it tracks and those it would.
+  /// Returns the tracked files and the untracked files that git does not ignore.
   private static List<Path> files() throws IOException {
     var git =
         new ProcessBuilder("git", "ls-files", "--cached", "--others", "--exclude-standard")

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// `./dev check --change` finds the tests that a change affects, and no test is left out unsaid.
+/// Verifies that `./dev check --change` selects the affected tests and skips none silently.
 class TestSelectionTest {
   private static final String COMPATIBILITY = "quality/compatibility";
   private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
@@ -20,7 +20,7 @@ class TestSelectionTest {
   private static final Pattern NIGHTLY =
       Pattern.compile("(?m)(^ *@Nightly|^ *@SeededTest.*nightly|Repetitions\\.of\\()");
 
-  /// Modules that meet real processes only in the nightly check, for lack of time.
+  /// Modules that are tested with real processes only in the nightly check, to save time.
   private static final List<String> ONLY_NIGHTLY = List.of("backup", "erasure");
 
   @Test

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// A page in another language shows the same commands, and what they print, as the English one,
-/// which is the one that is run.
+/// Verifies that translated pages show the same commands and output as the English pages, which are
+/// executed.
 class TranslationsTest {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```.*?^```$");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ ");
@@ -32,7 +32,7 @@ class TranslationsTest {
     }
   }
 
-  /// Translations, each with the page it is of. The first page of the manual is a list of its own.
+  /// Maps each translation to its original. The manual's index page is maintained separately.
   private static Map<Path, Path> pages() throws IOException {
     var docs = ProductionCode.ROOT.resolve("docs");
     var chinese = docs.resolve("zh-CN");

@@ -1,4 +1,5 @@
-/// ARCHITECTURE.md as tests: who may know whom, and the house rules a compiler does not check.
+/// Tests that enforce ARCHITECTURE.md: dependency rules and coding conventions that the compiler
+/// does not check.
 @NullMarked
 package io.lumeo.architecture;
 

@@ -19,7 +19,8 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// A random look-up among a million keys: our tree of checked blocks beside the JDK's of objects.
+/// Compares random lookups among a million keys in Lumeo's checksummed B-tree and the JDK's
+/// in-memory tree.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.openjdk.jmh.runner.RunnerException;
 
-/// `./dev bench`: measures, and writes `docs/benchmarks.md`. With the names of parts it measures
-/// only those, and renews the sections of the page that are measured whole by them.
+/// The entry point of `./dev bench`, which writes `docs/benchmarks.md`. Given part names, it runs
+/// only those parts and updates the sections that they fully cover.
 public final class BenchmarkMain {
   private final Path root = Path.of(System.getProperty("lumeo.root", ".")).toAbsolutePath();
   private final Path lumeo = root.resolve("bin/lumeo");
@@ -33,7 +33,7 @@ public final class BenchmarkMain {
     this.scratch = scratch;
   }
 
-  /// A section of the page, with the parts that it is made of.
+  /// A report section and its benchmark parts.
   private record Chapter(String title, List<String> parts) {}
 
   private static final Chapter HOSTS =
@@ -99,7 +99,7 @@ public final class BenchmarkMain {
       var figures = part(name);
       figures.forEach(figure -> BenchmarkProgressLog.print(figure.row()));
       measured.put(name, figures);
-      renew(measured); // at once: a later part may fail
+      renew(measured); // write immediately, because a later part may fail
     }
   }
 

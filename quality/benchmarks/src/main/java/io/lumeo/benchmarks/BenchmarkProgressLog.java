@@ -8,7 +8,7 @@ public final class BenchmarkProgressLog {
     System.out.println(line);
   }
 
-  /// Says a figure that has just been measured, and hands it on.
+  /// Logs a result and returns it.
   public static BenchmarkResult logged(BenchmarkResult figure) {
     print("%-64s %s: %s".formatted(figure.what(), figure.measured(), figure.quantity()));
     return figure;

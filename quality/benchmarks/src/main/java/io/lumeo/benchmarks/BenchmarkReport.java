@@ -6,20 +6,20 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The page `docs/benchmarks.md`.
+/// Renders `docs/benchmarks.md`.
 ///
-/// @param date when it was measured
-/// @param machine what on
+/// @param date the date of the run
+/// @param machine a description of the machine
 record BenchmarkReport(LocalDate date, List<String> machine) {
   private static final String MACHINE = "## The machine";
   private static final String REMARKS = "## Remarks";
 
-  /// A table of figures under a heading.
+  /// A titled table of results.
   record Section(String title, List<BenchmarkResult> figures) {}
 
-  /// The introduction and the remarks on what was missed are written by hand, as resources; the
-  /// rest is what was measured. A remark begins with `- **`, then what it is about: the beginning
-  /// of a figure's name. Of what was missed without a remark the page says so.
+  /// Renders the results with the hand-written introduction and remarks on missed targets, which
+  /// are resources. A remark starts with `- **` and a prefix of the result name. Missed targets
+  /// without a remark are flagged.
   String text(List<Section> sections) throws IOException {
     var text = new StringBuilder(MACHINE).append("\n\nMeasured on ").append(date).append(".\n\n");
     machine.forEach(line -> text.append("- ").append(line).append('\n'));
@@ -27,7 +27,7 @@ record BenchmarkReport(LocalDate date, List<String> machine) {
     return page(text.toString());
   }
 
-  /// The page with one section that was measured later than the others, and says when and on what.
+  /// Returns the page with one section replaced and annotated with its own date and machine.
   String renewed(String page, Section section) throws IOException {
     var text = text(section, "Measured on %s: %s.\n\n".formatted(date, String.join("; ", machine)));
     var measured = page.substring(page.indexOf(MACHINE), page.indexOf(REMARKS));
@@ -66,7 +66,7 @@ record BenchmarkReport(LocalDate date, List<String> machine) {
     return text.toString();
   }
 
-  /// What the figures are about that missed their target.
+  /// Returns the names of the results that missed their targets.
   private static Stream<String> missed(String measured) {
     return measured
         .lines()

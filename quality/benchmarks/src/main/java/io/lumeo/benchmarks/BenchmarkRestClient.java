@@ -31,7 +31,7 @@ final class BenchmarkRestClient {
     this.token = token;
   }
 
-  /// That of the server of a directory, which is there.
+  /// Creates a client for the running server of a directory.
   static BenchmarkRestClient of(Path directory) throws IOException {
     var port = PORT.matcher(Files.readString(directory.resolve("server.json")));
     if (!port.find()) {
@@ -42,7 +42,7 @@ final class BenchmarkRestClient {
         Files.readString(directory.resolve("token")).strip());
   }
 
-  /// @throws IOException unless it is answered with success
+  /// @throws IOException if the request does not succeed
   String get(String path) throws IOException, InterruptedException {
     return send(request(path).GET().build(), BodyHandlers.ofString());
   }

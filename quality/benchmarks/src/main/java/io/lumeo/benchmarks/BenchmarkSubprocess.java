@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// A program of the machine: run to its end, or kept running while something is measured.
+/// An external process that runs to completion or in the background of a benchmark.
 public final class BenchmarkSubprocess implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /// A server that ends makes all that was written durable, and a slow disk may have gigabytes of
-  /// scattered blocks before it.
+  /// A server flushes all writes on shutdown, which can mean gigabytes of scattered blocks on a
+  /// slow disk.
   private static final Duration UNTIL_DURABLE = Duration.ofMinutes(5);
 
   private final Process process;
@@ -25,24 +25,24 @@ public final class BenchmarkSubprocess implements AutoCloseable {
     this.log = log;
   }
 
-  /// Runs a command to its end and returns what it printed.
+  /// Runs a command and returns its output.
   ///
-  /// @throws IOException if it fails; the message holds what it said
+  /// @throws IOException if it fails; the message includes the output
   public static String run(String... command) throws IOException, InterruptedException {
     return run(List.of(command));
   }
 
-  /// Runs a command to its end and returns what it printed.
+  /// Runs a command and returns its output.
   ///
-  /// @throws IOException if it fails; the message holds what it said
+  /// @throws IOException if it fails; the message includes the output
   public static String run(List<String> command) throws IOException, InterruptedException {
     return run(Set.of(0), command);
   }
 
-  /// Runs a command to its end and returns what it printed.
+  /// Runs a command and returns its output.
   ///
-  /// @param fine the statuses that are no failure
-  /// @throws IOException if it fails; the message holds what it said
+  /// @param fine the exit codes that count as success
+  /// @throws IOException if it fails; the message includes the output
   public static String run(Set<Integer> fine, List<String> command)
       throws IOException, InterruptedException {
     var errors = Files.createTempFile("benchmark", ".err");
@@ -87,7 +87,7 @@ public final class BenchmarkSubprocess implements AutoCloseable {
         log);
   }
 
-  /// Ends it and all that it has started, at once.
+  /// Kills the process and its descendants immediately.
   void kill() {
     var started = process.descendants().toList();
     process.destroyForcibly().onExit().join();
@@ -98,17 +98,17 @@ public final class BenchmarkSubprocess implements AutoCloseable {
     return process.pid();
   }
 
-  /// Lets it run for a while.
+  /// Lets the process run for the given time.
   ///
-  /// @throws IOException if it ends meanwhile; the message holds what it said
+  /// @throws IOException if it exits early; the message includes the output
   public void runFor(Duration span) throws IOException, InterruptedException {
     if (process.waitFor(span)) {
       throw new IOException("it has ended by itself: " + Files.readString(log));
     }
   }
 
-  /// Asks the program to end, as Ctrl-C or a service manager would, and waits until it has. What it
-  /// leaves running, as an `sshd` does its sessions, ends too.
+  /// Stops the process gracefully and waits for it to exit. Also ends remaining descendants, such
+  /// as `sshd` sessions.
   @Override
   public void close() throws IOException {
     var started = process.descendants().toList();

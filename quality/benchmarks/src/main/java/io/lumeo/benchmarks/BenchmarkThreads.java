@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
-/// Threads that do the same job again and again.
+/// Runs a job repeatedly on several threads.
 public final class BenchmarkThreads {
   private BenchmarkThreads() {}
 
@@ -15,9 +15,9 @@ public final class BenchmarkThreads {
     void run() throws IOException;
   }
 
-  /// Tells how often it was done.
+  /// Repeats the job and returns the number of executions.
   ///
-  /// @param again asked before each time
+  /// @param again checked before each execution
   public static long repeat(int threads, BooleanSupplier again, Job job)
       throws IOException, InterruptedException {
     Callable<Long> worker =

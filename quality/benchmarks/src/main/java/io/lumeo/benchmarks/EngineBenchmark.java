@@ -8,7 +8,8 @@ import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/// The JMH benchmarks: two methods of one class, in turns, each run in a process of its own.
+/// Runs the JMH benchmarks, alternating between two methods of a class with a separate process for
+/// each run.
 final class EngineBenchmark {
   private static final int ROUNDS = 3;
 
@@ -57,7 +58,8 @@ final class EngineBenchmark {
     var options =
         new OptionsBuilder()
             .include("^" + type.getName() + "\\." + method + "$")
-            // The second because JMH still uses what the JDK is about to take away.
+            // The second flag is needed because JMH still uses an API that the JDK is about to
+            // remove.
             .jvmArgs("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow")
             .verbosity(VerboseMode.SILENT)
             .shouldFailOnError(true)

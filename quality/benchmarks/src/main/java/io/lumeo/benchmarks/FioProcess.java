@@ -5,31 +5,31 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Runs fio and reads what it measured.
+/// Runs fio and parses its results.
 public final class FioProcess {
-  /// Where fio's terse output, version 3, has the requests per second of reads and of writes.
+  /// The indexes of read and write IOPS in fio's terse output, version 3.
   private static final int READ_IOPS = 7;
 
   private static final int WRITE_IOPS = 48;
 
-  /// Where it has the longest time that a write took, in microseconds.
+  /// The index of the maximum write latency, in microseconds.
   private static final int SLOWEST_WRITE = 79;
 
   private FioProcess() {}
 
-  /// Reads and writes together, of one job or one group of jobs.
+  /// Returns the combined read and write IOPS of one job or job group.
   public static double requestsPerSecond(List<String> options)
       throws IOException, InterruptedException {
     return rateOf(Stream.concat(Stream.of("fio"), options.stream()).toList());
   }
 
-  /// The same of a whole command, in which `fio` is a word.
+  /// Returns the combined IOPS of a full command line that invokes `fio`.
   public static double rateOf(List<String> command) throws IOException, InterruptedException {
     var fields = fields(command);
     return Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
   }
 
-  /// The longest time that a write of this command took.
+  /// Returns the command's maximum write latency.
   public static double slowestWriteMillis(List<String> command)
       throws IOException, InterruptedException {
     return Double.parseDouble(fields(command)[SLOWEST_WRITE]) / 1000;

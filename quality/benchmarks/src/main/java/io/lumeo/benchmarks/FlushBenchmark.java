@@ -7,12 +7,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Writes of 4 KiB that are each flushed before the next, as a database's are: by one writer and by
-/// sixteen, beside a raw file and qcow2 on the same file system, in turns.
+/// Measures database-style 4 KiB writes, each followed by a flush, with 1 and 16 writers. Runs are
+/// interleaved with a raw file and qcow2 on the same file system.
 final class FlushBenchmark {
   private static final long MAPPED_BYTES = 128L << 20;
 
-  /// So large that nearly every random write meets a new block.
+  /// Large enough that nearly every random write hits an unmapped block.
   private static final long EMPTY_BYTES = 16L << 30;
 
   private static final int ROUNDS = 3;
@@ -41,7 +41,8 @@ final class FlushBenchmark {
     }
   }
 
-  /// The depth is made of jobs: within one job fio would send a flush before its write is done.
+  /// Uses multiple jobs for queue depth, because within one job fio would flush before the write
+  /// completes.
   private static double rate(BenchmarkTarget target, InitialState ground, int depth)
       throws IOException, InterruptedException {
     long sizeBytes = ground == InitialState.MAPPED ? MAPPED_BYTES : EMPTY_BYTES;

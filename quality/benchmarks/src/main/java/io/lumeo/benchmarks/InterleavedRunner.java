@@ -16,9 +16,9 @@ record InterleavedRunner(BenchmarkTarget ours, List<? extends BenchmarkTarget> p
     double requestsPerSecond(BenchmarkTarget target) throws IOException, InterruptedException;
   }
 
-  /// One figure for each peer.
+  /// Returns one result for each peer.
   ///
-  /// @param target by the peer's name
+  /// @param target maps a peer name to its target
   List<BenchmarkResult> measure(String title, Turn turn, Function<String, Target> target)
       throws IOException, InterruptedException {
     var all = new ArrayList<BenchmarkTarget>(peers);

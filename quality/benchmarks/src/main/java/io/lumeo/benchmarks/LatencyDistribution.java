@@ -14,7 +14,7 @@ record LatencyDistribution(List<Double> millis) {
     return millis.size();
   }
 
-  /// The time within which this part of them was done.
+  /// Returns the latency at the given quantile.
   double part(double part) {
     return millis.get((int) Math.ceil(part * millis.size()) - 1);
   }

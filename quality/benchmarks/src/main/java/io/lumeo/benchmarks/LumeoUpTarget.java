@@ -22,7 +22,7 @@ final class LumeoUpTarget implements BenchmarkTarget {
     this.program = program;
   }
 
-  /// Serves the pool in `directory`, making one if there is none.
+  /// Serves the pool in `directory`, creating it if necessary.
   static LumeoUpTarget start(Path command, Path directory)
       throws IOException, InterruptedException {
     Files.createDirectories(directory);
@@ -62,7 +62,7 @@ final class LumeoUpTarget implements BenchmarkTarget {
     return uri(volume);
   }
 
-  /// Gives back the space of the volume that was written in the last round.
+  /// Frees the space of the volume written in the last round.
   private void retire() throws IOException, InterruptedException {
     if (spent == null) {
       return;
@@ -95,12 +95,12 @@ final class LumeoUpTarget implements BenchmarkTarget {
     return program.pid();
   }
 
-  /// What it answers over HTTP.
+  /// Returns a client for the REST API.
   BenchmarkRestClient api() throws IOException {
     return BenchmarkRestClient.of(directory);
   }
 
-  /// Leaves it alone for a while.
+  /// Lets the server run for the given time.
   void runFor(Duration span) throws IOException, InterruptedException {
     program.runFor(span);
   }

@@ -16,7 +16,7 @@ public final class Medians {
     return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 
-  /// The median of the ratios of values that were measured in turns.
+  /// Returns the median ratio of interleaved measurements.
   public static double ofRatios(List<Double> ours, List<Double> theirs) {
     var ratios = new Double[ours.size()];
     Arrays.setAll(ratios, i -> ours.get(i) / theirs.get(i));

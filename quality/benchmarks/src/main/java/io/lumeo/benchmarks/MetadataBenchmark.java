@@ -9,15 +9,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// `pool check` and `pool dump` beside `thin_check` and `thin_dump` 1.x: whole processes in turns,
-/// on one file that `thin_restore` made and that is in the page cache. Output is discarded.
+/// Compares `pool check` and `pool dump` with `thin_check` and `thin_dump` 1.x. Whole processes
+/// alternate on one cached file created by `thin_restore`. Output is discarded.
 final class MetadataBenchmark {
   private static final long MAPPINGS = 8_000_000;
   private static final int DEVICES = 8;
   private static final int ROUNDS = 7;
   private static final long METADATA_BYTES = 256L << 20;
 
-  /// A prime: it scatters the runs over the data, each to a place of its own.
+  /// A prime, which scatters the runs over distinct data locations.
   private static final long STRIDE = 1_000_003;
 
   private MetadataBenchmark() {}

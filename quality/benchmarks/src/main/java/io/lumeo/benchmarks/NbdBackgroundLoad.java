@@ -36,9 +36,9 @@ final class NbdBackgroundLoad implements AutoCloseable {
     return new NbdBackgroundLoad(work);
   }
 
-  /// Waits for its end.
+  /// Waits for the load to finish.
   ///
-  /// @throws IOException if any of it failed
+  /// @throws IOException if any request failed
   @Override
   public void close() throws IOException {
     try {

@@ -7,10 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Lumeo beside qemu-nbd and nbdkit, over NBD on Unix sockets, in turns.
+/// Compares Lumeo with qemu-nbd and nbdkit over Unix sockets, in interleaved runs.
 final class NbdServerBenchmark {
-  /// Fits in the page cache of any machine this is run on: what is compared is the way to the bytes
-  /// and not the disk.
+  /// Fits in the page cache, so that the benchmark measures the I/O path rather than the disk.
   private static final long SIZE_BYTES = 2L << 30;
 
   private static final int ROUNDS = 5;

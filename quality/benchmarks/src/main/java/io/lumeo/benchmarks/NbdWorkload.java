@@ -23,11 +23,11 @@ enum NbdWorkload {
 
   /// The state of the volume when a workload starts.
   enum InitialState {
-    /// Written all over.
+    /// Fully written.
     MAPPED,
     /// Never written.
     EMPTY,
-    /// Written all over, then snapshotted, and not written since.
+    /// Fully written, then snapshotted, and not written since.
     SNAPSHOTTED
   }
 
@@ -43,8 +43,8 @@ enum NbdWorkload {
     this.ground = ground;
   }
 
-  /// Runs it for `seconds`, or until every block was written once where that is the point; returns
-  /// requests per second.
+  /// Runs the workload for `seconds`, or for first-write workloads until every block is written
+  /// once. Returns requests per second.
   double run(String uri, long sizeBytes, int seconds) throws IOException, InterruptedException {
     var options =
         new ArrayList<>(

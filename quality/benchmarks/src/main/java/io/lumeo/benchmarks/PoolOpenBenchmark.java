@@ -54,7 +54,7 @@ final class PoolOpenBenchmark {
     return files;
   }
 
-  /// Something that opens the pool, asks the question of what is open, and closes it.
+  /// Opens the pool, applies a function to it and closes it.
   private interface Opening {
     double open(PoolFiles files, ToDoubleFunction<Object> question) throws IOException;
   }
@@ -76,7 +76,7 @@ final class PoolOpenBenchmark {
     }
   }
 
-  /// The slowest counts: a process opens its pool once, before anything has been compiled.
+  /// Reports the slowest run, because a process opens its pool once, before JIT compilation.
   private static BenchmarkResult openingTime(String what, PoolFiles files, Opening opening)
       throws IOException {
     var millis = new ArrayList<Double>();

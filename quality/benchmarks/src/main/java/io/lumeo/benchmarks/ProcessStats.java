@@ -9,29 +9,29 @@ import java.time.Duration;
 public final class ProcessStats {
   private ProcessStats() {}
 
-  /// The most a process has held resident since it started, in bytes.
+  /// Returns the peak resident set size of a process, in bytes.
   public static long peakResidentBytes(long pid) throws IOException {
     return memory("/proc/" + pid + "/status", "VmHWM");
   }
 
-  /// What a process holds resident now, in bytes.
+  /// Returns the current resident set size of a process, in bytes.
   public static long residentBytes(long pid) throws IOException {
     return memory("/proc/" + pid + "/status", "VmRSS");
   }
 
-  /// Processor time.
+  /// CPU times.
   ///
-  /// @param own of the process itself
-  /// @param children of those it has started and that have ended, and theirs
+  /// @param own the time of the process itself
+  /// @param children the time of its terminated descendants
   public record CpuTimes(Duration own, Duration children) {
     public CpuTimes minus(CpuTimes earlier) {
       return new CpuTimes(own.minus(earlier.own), children.minus(earlier.children));
     }
   }
 
-  /// What a process has used since it started, to a hundredth of a second. From proc(5): the
-  /// numbers follow the name, which is in parentheses and may hold any of them; times are in ticks,
-  /// of which the kernel promises a hundred a second to whoever reads them.
+  /// Returns the CPU time of a process, with 10 ms resolution. According to proc(5), the numbers
+  /// follow the parenthesized name, which may itself contain parentheses. Times are in ticks of
+  /// 1/100 second.
   public static CpuTimes times(long pid) throws IOException {
     var stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
     var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// No server at all: a plain file that fio writes itself.
+/// A baseline without a server: fio writes directly to a file.
 record RawFileTarget(Path path) implements BenchmarkTarget {
   @Override
   public String name() {

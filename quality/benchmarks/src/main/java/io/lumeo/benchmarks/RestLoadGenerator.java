@@ -104,12 +104,12 @@ final class RestLoadGenerator implements AutoCloseable {
     }
   }
 
-  /// Something that is asked for.
+  /// A request whose latency is measured.
   private interface TimedRequest {
     void ask() throws IOException, InterruptedException;
   }
 
-  /// Has them ask for so long, and returns when all is answered.
+  /// Generates load for the given time and waits for all responses.
   LoadResult ask(Duration span) {
     var asked = new LoadResult();
     var began = System.nanoTime();
@@ -151,7 +151,7 @@ final class RestLoadGenerator implements AutoCloseable {
     }
   }
 
-  /// The watchers that a last event does not reach: they were lost on the way.
+  /// Returns the subscribers that did not receive a final event and were therefore dropped.
   List<String> missed() throws IOException, InterruptedException {
     api.post(
         "/api/v1/systems/local/volumes",

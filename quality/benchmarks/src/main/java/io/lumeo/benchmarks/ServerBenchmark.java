@@ -15,7 +15,7 @@ final class ServerBenchmark {
   private static final String BUSY = "busy";
   private static final long BUSY_BYTES = 1L << 30;
 
-  /// Until what is done often is compiled.
+  /// Long enough for JIT compilation of the hot paths.
   private static final Duration WARM_UP = Duration.ofSeconds(20);
 
   private static final Duration MEASURED = Duration.ofMinutes(2);
@@ -35,7 +35,7 @@ final class ServerBenchmark {
     return figures;
   }
 
-  /// The first start makes the pool, and is not counted.
+  /// The first start creates the pool and is not counted.
   private static List<BenchmarkResult> starts(Path lumeo, Path directory)
       throws IOException, InterruptedException {
     var wall = new ArrayList<Double>();

@@ -77,8 +77,7 @@ final class SnapshotBenchmark {
     }
   }
 
-  /// In turns: a snapshot, which commits, and a change of the transaction id, which is a commit and
-  /// nothing else.
+  /// Alternates a snapshot, which commits, with a transaction ID change, which is a bare commit.
   private static BenchmarkResult commits(String what, ThinVolumeManager volumes)
       throws IOException {
     var snapshots = new ArrayList<Double>();
@@ -94,8 +93,8 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(snapshots), Medians.median(commits), new Target.AtMost(1));
   }
 
-  /// In turns: a snapshot through [PoolStorageSystem], planned and applied, and one asked of the
-  /// pool directly. Both are deleted again, since a plan costs more with every volume there is.
+  /// Alternates a snapshot planned and applied through [PoolStorageSystem] with one taken directly.
+  /// Both are then deleted, because planning cost grows with the number of volumes.
   private static BenchmarkResult plans(String what, ThinVolumeManager volumes)
       throws IOException, StorageSystemException {
     var direct = new PoolHandle(volumes, ExportController.NONE).nonClosingView();

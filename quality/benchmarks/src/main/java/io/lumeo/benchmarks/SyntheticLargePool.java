@@ -7,8 +7,8 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A pool with one thin device that is mapped all over, of any size in no time: its metadata is
-/// what `thin_restore` makes of a page of XML, its data file is sparse.
+/// Quickly creates a pool of any size with one fully mapped thin device. `thin_restore` generates
+/// the metadata from a short XML document, and the data file is sparse.
 final class SyntheticLargePool {
   static final String VOLUME = "thin-0";
 
@@ -16,7 +16,7 @@ final class SyntheticLargePool {
 
   private SyntheticLargePool() {}
 
-  /// Makes the pool in `directory`, with as much data free as the device has mapped.
+  /// Creates the pool in `directory`, with as much free space as mapped space.
   static PoolFiles create(Path directory, long mappedBytes)
       throws IOException, InterruptedException {
     var files = PoolFiles.in(Files.createDirectories(directory));

@@ -29,11 +29,12 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/// A 4 KiB random read of a mapped volume, in process, beside a bare positional read of the pool's
-/// own data file. Both read the same bytes in the same pages of the page cache, into the same
-/// buffer, by one thread in the same random order: what is compared is what the engine adds. A file
-/// of its own would not do: how it was written decides how the kernel keeps its pages, which makes
-/// more of a difference than the engine does.
+/// Measures engine overhead by comparing an in-process 4 KiB random read of a mapped volume with a
+/// positional read of the pool's data file. Both read the same cached pages into the same buffer,
+/// on one thread and in the same order.
+///
+/// A separate file would distort the result: its write history determines how the kernel caches it,
+/// which matters more than the engine does.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -72,7 +73,7 @@ public class ThinReadBenchmark {
     requireVolumeAtStartOf(file);
   }
 
-  /// A new pool gives the first volume its first blocks, so that offsets mean the same in both.
+  /// A new pool allocates its first blocks to the first volume, so volume and file offsets match.
   private static void requireVolumeAtStartOf(FileChannel file) throws IOException {
     var last = ByteBuffer.allocate(1);
     file.read(last, SIZE_BYTES - 1);

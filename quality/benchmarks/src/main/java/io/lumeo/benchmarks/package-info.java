@@ -1,4 +1,4 @@
-/// Each figure beside a peer, measured in turns with it in the same run.
+/// Benchmarks that compare Lumeo with peer systems in interleaved runs.
 @NullMarked
 package io.lumeo.benchmarks;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Our alerts in Debian's Alertmanager: as we mean them, and gone when they are over.
+/// Verifies that Debian's Alertmanager interprets and resolves Lumeo's alerts correctly.
 @Tag("alerts")
 class AlertmanagerTakesOurAlertsIT {
 
@@ -88,7 +88,7 @@ class AlertmanagerTakesOurAlertsIT {
         port);
   }
 
-  /// An end is believed at once: nobody waits here.
+  /// Alerts resolve without delay.
   private static AlertSettings settings() {
     var rule =
         BuiltInAlertRules.defaults().stream()

@@ -14,12 +14,13 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/// A directory with a Debian in it, whose systemd runs as the first process of namespaces of its
-/// own: services are started there as on a machine, and end with it. Needs root.
+/// A Debian root directory booted with systemd as PID 1 in separate namespaces. Services run as on
+/// a real machine and stop with it. Needs root.
 public final class BootedDebian implements AutoCloseable {
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  /// What systemd expects to find, and none of this machine's settings to change.
+  /// Sets up the environment that systemd expects, without letting it change this machine's
+  /// settings.
   private static final String BOOT =
       """
       set -e
@@ -52,9 +53,9 @@ public final class BootedDebian implements AutoCloseable {
     this.cgroup = cgroup;
   }
 
-  /// Puts a new Debian of this machine's release into a directory.
+  /// Installs this machine's Debian release into a directory.
   ///
-  /// @param packages those beyond the essential ones, with commas
+  /// @param packages additional packages, comma-separated
   public static void install(Path tree, String packages) throws IOException {
     ExternalTool.named("mmdebstrap")
         .within(TestTimeouts.LONG_JOB)
@@ -68,12 +69,12 @@ public final class BootedDebian implements AutoCloseable {
         .expectSuccess();
   }
 
-  /// Boots what is in a directory, without a network, and returns when it takes commands.
+  /// Boots a directory without a network and waits until it accepts commands.
   static BootedDebian boot(Path tree) throws IOException {
     return boot(tree, List.of("unshare", "--net"));
   }
 
-  /// The same in the network that these words enter.
+  /// Boots a directory in the network namespace that the command prefix `network` enters.
   public static BootedDebian boot(Path tree, List<String> network) throws IOException {
     var cgroup = Files.createDirectory(ownCgroup().resolve("lumeo-" + UUID.randomUUID()));
     var command =
@@ -95,8 +96,8 @@ public final class BootedDebian implements AutoCloseable {
     return debian;
   }
 
-  /// Each systemd gets a cgroup below this one, or they would take each other's services for
-  /// theirs.
+  /// Each systemd gets a child cgroup of this one; otherwise they would claim each other's
+  /// services.
   private static Path ownCgroup() throws IOException {
     var named = Path.of("/sys/fs/cgroup/systemd");
     var hierarchy = Files.isDirectory(named) ? ":name=systemd:/" : "0::/";
@@ -130,7 +131,7 @@ public final class BootedDebian implements AutoCloseable {
         .findFirst();
   }
 
-  /// Runs a command there, which must succeed, and answers what it prints.
+  /// Runs a command in the guest and returns its output. The command must succeed.
   public String run(Object... words) {
     var first =
         systemd()
@@ -145,12 +146,12 @@ public final class BootedDebian implements AutoCloseable {
         .stdout();
   }
 
-  /// Waits until a condition of the shell is true there.
+  /// Waits until a shell condition is true in the guest.
   void await(String condition) {
     run("timeout", "120", "sh", "-c", "until " + condition + "; do sleep 0.1; done");
   }
 
-  /// Ends all that runs there.
+  /// Stops all guest processes.
   @Override
   public void close() {
     namespaces.close();

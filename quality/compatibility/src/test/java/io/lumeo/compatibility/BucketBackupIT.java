@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands copy snapshots of a real pool to an S3 and back: to a real gateway of ours over
-/// TLS, and to MinIO.
+/// Tests backing up and restoring snapshots of a real pool over S3, with a Lumeo gateway (TLS) and
+/// with MinIO.
 @Nightly
 @Tag("copies")
 @Tag("s3")
@@ -141,7 +141,7 @@ class BucketBackupIT {
     assertThat(store.get(names.getLast(), 1)).isEmpty();
   }
 
-  /// The first has a whole slot, a block of zeroes and a short last block; the second has grown.
+  /// The first snapshot has a full slot, a zero block and a short last block. The second is larger.
   private void copyTwo() throws IOException {
     write(0, noise(4 * MIB + BLOCK));
     write(5 * MIB, new byte[BLOCK]);
@@ -187,7 +187,7 @@ class BucketBackupIT {
   }
 
   private void deleteAll() {
-    ok("policy add v --hourly --keep 1"); // gives the pool a configuration, and so a record
+    ok("policy add v --hourly --keep 1"); // gives the pool a configuration and therefore an audit log
     assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would move");
     var back = ok("bucket delete " + URL + " v@monday").split("to undo: lumeo ", 2)[1].strip();
     assertThat(ok("bucket list " + URL)).doesNotContain("v@monday");

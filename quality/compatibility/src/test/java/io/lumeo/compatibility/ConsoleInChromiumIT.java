@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The web console in a real browser before a real `lumeo up`. What is looked at and done there is
-/// in `app/console/src/test/browser`; with `-Drewrite=true` it makes the manual's pictures anew.
+/// Tests the web console in a real browser against a real `lumeo up`. The scenarios are in
+/// `app/console/src/test/browser`. `-Drewrite=true` regenerates the manual's screenshots.
 @Order(9)
 @Tag("console")
 @Tag("rest")
@@ -49,7 +49,7 @@ class ConsoleInChromiumIT {
   void everyPageCanBeReadAndEveryJobBeDone(
       @TempDir Path directory, @TempDir Path archive, @TempDir Path drivers) throws IOException {
     makePool(directory, "760M");
-    makePool(archive, "1G"); // which nobody serves
+    makePool(archive, "1G"); // stays offline
     fill(directory);
     rememberTheLastMonth(directory);
     try (var provider = FakeOidcProvider.start();
@@ -83,15 +83,16 @@ class ConsoleInChromiumIT {
     return LumeoUpProcess.brief().with("LUMEO_DRIVERS", classPath.toString());
   }
 
-  /// With much room for metadata, or the few blocks of one change could count as filling fast.
+  /// Uses ample metadata space; otherwise the few blocks of one change could count as rapid
+  /// filling.
   private static void makePool(Path directory, String size) {
     InProcessCli.run(
             "pool", "create", "--data-size", size, "--meta-size", "64M", "--dir", directory)
         .expectSuccess();
   }
 
-  /// Volumes and a family of snapshots, which fill the pool enough for an alert. They are written
-  /// before the server starts, whose agent would take them for a runaway writer.
+  /// Creates enough volumes and snapshots to trigger a usage alert. They are written before the
+  /// server starts, so that the agent does not report a runaway writer.
   private static void fill(Path directory) throws IOException {
     for (var volume : List.of("db 200G", "mail 80G", "builds 40G", "wiki 20G")) {
       lumeo(directory, "volume create %s --tag production".formatted(volume));
@@ -128,7 +129,7 @@ class ConsoleInChromiumIT {
     }
   }
 
-  /// For a month the pool has been filling, up to about what it holds when the visitors come.
+  /// Records a month of growth, up to about the pool's usage when the browser tests start.
   private static void rememberTheLastMonth(Path directory) throws IOException {
     var shown = InProcessCli.run("pool", "show", "--output", "json", "--dir", directory);
     var uuid = UUID.matcher(shown.expectSuccess().stdout());
@@ -152,7 +153,7 @@ class ConsoleInChromiumIT {
     }
   }
 
-  /// The directory, whose server is told of the provider.
+  /// Configures the directory's server to use the provider and returns the directory.
   private static Path vouchedBy(FakeOidcProvider provider, Path directory) throws IOException {
     var secret =
         Files.createFile(

@@ -14,13 +14,13 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/// Reads, compares and copies what devices hold.
+/// Reads, compares and copies device contents.
 public final class DeviceContents {
   private static final int PIECE_BYTES = 1 << 20;
 
   private DeviceContents() {}
 
-  /// What `sha256sum` says of the whole device.
+  /// Returns the hash of the whole device, as `sha256sum` prints it.
   public static String sha256(BlockDevice device) throws IOException {
     try {
       var digest = MessageDigest.getInstance("SHA-256");
@@ -31,7 +31,7 @@ public final class DeviceContents {
     }
   }
 
-  /// For what is compared with itself later: it costs a fortieth of the above.
+  /// Returns a checksum for before-and-after comparisons. It is 40 times cheaper than SHA-256.
   public static long crc32c(BlockDevice device) throws IOException {
     var checksum = new CRC32C();
     read(device, checksum::update);
@@ -49,7 +49,7 @@ public final class DeviceContents {
     }
   }
 
-  /// Copies what is allocated in `source` to `target`, which reads as zeroes elsewhere.
+  /// Copies the allocated ranges of `source` to `target`, which reads as zeroes elsewhere.
   static void copy(BlockDevice source, BlockDevice target) throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(PIECE_BYTES);
@@ -74,7 +74,7 @@ public final class DeviceContents {
     }
   }
 
-  /// Makes a sparse file of what the device holds.
+  /// Saves the device contents to a sparse file.
   public static Path save(BlockDevice source, Path target) throws IOException {
     try (var file = FileDevice.create(target, source.sizeBytes())) {
       copy(source, file);

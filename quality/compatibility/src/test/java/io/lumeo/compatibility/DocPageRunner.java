@@ -16,16 +16,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.assertj.core.api.SoftAssertions;
 
-/// Runs the commands of a page as a reader would, and compares what they print: in an empty
-/// directory, with `lumeo` on the path, mounts and all.
+/// Runs the commands of a documentation page, including mounts, and checks their output. They run
+/// in an empty directory with `lumeo` on the path.
 ///
-/// Each page has a network, a mount table and process numbers of its own, so that it meets neither
-/// another page's server nor the machine's, and leaves nothing behind.
+/// Each page has its own network, mount and PID namespaces, so it is isolated from other servers
+/// and leaves nothing behind.
 public record DocPageRunner(Path scratch) {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// Before the page: its own /mnt, the loopback network, and a way to wait for a server. After it,
-  /// also when it failed: no loop device is left on its files.
+  /// Sets up a private /mnt, the loopback network and a function that waits for a server. Detaches
+  /// the page's loop devices on exit, even after a failure.
   private static final String PRELUDE =
       """
       set -e -o pipefail
@@ -57,7 +57,8 @@ public record DocPageRunner(Path scratch) {
     run(document, "", List.of("--net"));
   }
 
-  /// The same in the network of this process, for a page about servers that the test has started.
+  /// Runs a page in this process's network namespace, so that it can reach servers started by the
+  /// test.
   ///
   /// @param setUp commands to run before the page
   public void runBesideServers(ExecutableDocPage document, String setUp)
@@ -129,7 +130,7 @@ public record DocPageRunner(Path scratch) {
                 + System.getenv("PATH")
                 + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    builder.environment().remove("AWS_CA_BUNDLE"); // rclone fails with one
+    builder.environment().remove("AWS_CA_BUNDLE"); // rclone fails if this is set
     var process = builder.start();
     process.getOutputStream().close();
     var output = directory.resolveSibling(directory.getFileName() + ".out");
@@ -140,7 +141,8 @@ public record DocPageRunner(Path scratch) {
     return new Output(process, Files.readString(output, StandardCharsets.UTF_8));
   }
 
-  /// A directory with a `lumeo` that keeps what a server prints apart from what the page prints.
+  /// Returns a directory with a `lumeo` wrapper that separates server output from the page's
+  /// output.
   private Path launcher(Path page) throws IOException {
     var bin = Files.createDirectory(page.resolveSibling(page.getFileName() + ".bin"));
     var lumeo = bin.resolve("lumeo");

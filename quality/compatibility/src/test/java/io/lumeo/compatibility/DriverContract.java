@@ -77,7 +77,7 @@ final class DriverContract {
   private final String volume;
   private final List<String> history = new ArrayList<>();
 
-  // The model. Snapshots and complete copies are known by their uuids.
+  // The model. Snapshots and complete copies are keyed by UUID.
   private byte[] content = new byte[SIZE_STEP_BYTES];
   private final SequencedMap<String, byte[]> snapshots = new LinkedHashMap<>();
   private final SequencedMap<String, byte[]> copies = new LinkedHashMap<>();

@@ -53,9 +53,10 @@ interface DriverFixture {
     BlockDevice open(String name) throws IOException;
   }
 
-  /// A site whose volumes are block devices of this process.
+  /// A fixture whose volumes are in-process block devices.
   ///
-  /// @param refusesIncompleteCopies whether `opener` is a client's way, which must not reach them
+  /// @param refusesIncompleteCopies whether `opener` uses the client path, which must reject
+  ///     incomplete copies
   record OfDevices(StorageSystem system, Opener opener, boolean refusesIncompleteCopies)
       implements DriverFixture {
     @Override
@@ -98,7 +99,7 @@ interface DriverFixture {
       }
     }
 
-    /// A server notices a moment later that its client has left.
+    /// The server notices a disconnect with a short delay.
     private void awaitClosed(Volume volume) {
       await()
           .pollDelay(Duration.ZERO)

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 public class EveryCommandInTheDocsIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// Those that need a host with an LVM of its own: [LvmDocsIT] runs them.
+  /// Pages that need an LVM host. [LvmDocsIT] runs them.
   private static final Set<String> ABOUT_HOSTS = Set.of("lvm.md", "agent.md");
 
   /// It restarts nine processes in a row: [io.lumeo.compatibility.cluster.ClusterUpgradeIT] runs it
@@ -49,7 +49,7 @@ public class EveryCommandInTheDocsIT {
 
   @TempDir Path scratch = Path.of("");
 
-  /// Side by side: in a row they would outlast all else in the check of a change.
+  /// Pages run concurrently; sequentially they would be the slowest part of a change check.
   @TestFactory
   @Execution(ExecutionMode.CONCURRENT)
   Stream<DynamicTest> everyPageDoesWhatItSays() throws IOException {

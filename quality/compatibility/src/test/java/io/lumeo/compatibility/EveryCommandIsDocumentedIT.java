@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The manual, the messages and the command know the same commands, options and exit codes. What
-/// the command has is taken from its own help.
+/// Verifies that the manual, the messages and the CLI agree on commands, options and exit codes.
+/// The CLI help is the reference.
 @Tag("docs")
 @Tag("cli")
 @Tag("service")
@@ -30,7 +30,7 @@ class EveryCommandIsDocumentedIT {
 
   private static final Map<List<String>, String> HELP = new ConcurrentHashMap<>();
 
-  /// A command in a list of commands: indented by two spaces, followed by what it does.
+  /// Matches an entry in a command list: two spaces, the name and a description.
   private static final Pattern LISTED = Pattern.compile("(?m)^  ([a-z-]+)(?:, [a-z-]+)*  +\\S");
 
   /// Code in a page: a block or a span.
@@ -38,7 +38,7 @@ class EveryCommandIsDocumentedIT {
 
   private static final Pattern CALL = Pattern.compile("lumeo((?: [a-z][a-z-]*)+)((?: --[a-z-]+)*)");
 
-  /// What a message tells to do.
+  /// Matches a command suggested in a message.
   private static final Pattern ADVICE = Pattern.compile("'lumeo [^']*'");
 
   @Test
@@ -80,13 +80,13 @@ class EveryCommandIsDocumentedIT {
     }
   }
 
-  /// Follows the words as far as there are commands of that name.
+  /// Consumes arguments as long as they name subcommands.
   private static void checkCall(Map<String, Set<String>> commands, Matcher call) {
     var path = new ArrayList<String>();
     for (var word : call.group(1).strip().split(" ", -1)) {
       var subcommands = commands.getOrDefault(String.join(" ", path), Set.of());
       if (subcommands.isEmpty() || path.equals(List.of("help"))) {
-        break; // What follows are its arguments.
+        break; // The remaining words are arguments.
       }
       assertThat(subcommands).as(call.group()).contains(word);
       path.add(word);
@@ -112,8 +112,8 @@ class EveryCommandIsDocumentedIT {
                 .toList());
   }
 
-  /// The path of each command → its subcommands, by the help of each; of the path `""` those of the
-  /// first level.
+  /// Maps each command path to the subcommands listed in its help. The path `""` has the top-level
+  /// commands.
   private static Map<String, Set<String>> commands() {
     var commands = new TreeMap<String, Set<String>>();
     collect(List.of(), commands);
@@ -147,7 +147,7 @@ class EveryCommandIsDocumentedIT {
     return names;
   }
 
-  /// The help of a command, asked for once.
+  /// Returns the cached help of a command.
   private static String help(String... arguments) {
     return HELP.computeIfAbsent(List.of(arguments), EveryCommandIsDocumentedIT::ask);
   }

@@ -14,8 +14,8 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
 
   /// One `sh` block.
   ///
-  /// @param line where it begins in the page
-  /// @param expected what it prints, empty for anything
+  /// @param line its first line in the page
+  /// @param expected the expected output; empty to accept any
   public record Step(int line, String commands, List<String> expected) {
 
     public boolean prints(String output) {
@@ -38,8 +38,8 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
       return String.join(".*", parts) + "\n";
     }
 
-    /// Of what is printed the beginning is stripped, so that of a table whose first title stands on
-    /// the right is too.
+    /// Strips leading whitespace as is done for actual output, which matters for a table with a
+    /// right-aligned first heading.
     private Step expecting(List<String> lines) {
       var stripped = new ArrayList<>(lines);
       stripped.set(0, lines.getFirst().stripLeading());
@@ -86,9 +86,8 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
     return script.toString();
   }
 
-  /// What a reader does without being told: waits until the server says that it is ready, goes on
-  /// after a dry run that has found something to do, and notices when what is shown to fail does
-  /// not.
+  /// Adds a reader's implicit steps: wait until a server is ready, continue after a dry run with
+  /// pending changes, and check that expected failures occur.
   private static String forScript(String line) {
     if (line.matches("lumeo (cluster )?up .* &")) {
       return line.replaceFirst("^.*? up (\\S+).*", "rm -f up.log\n$0\nready $1\n");
@@ -102,7 +101,7 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
     return line + "\n";
   }
 
-  /// Where the last announced step of an output begins in the page, for messages.
+  /// Returns the page line of the last step announced in the output, for error messages.
   int lineOfLastStep(String output) {
     var mark = output.lastIndexOf("\n@@ ");
     if (mark < 0) {
@@ -112,7 +111,7 @@ public record ExecutableDocPage(Path file, List<Step> steps) {
     return steps.get(Integer.parseInt(number)).line();
   }
 
-  /// What each step printed.
+  /// Splits the output by step.
   List<String> outputs(String output) {
     var outputs = new ArrayList<String>();
     for (var part : output.split("(?m)^@@ \\d+$", -1)) {

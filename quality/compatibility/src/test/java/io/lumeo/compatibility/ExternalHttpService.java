@@ -14,8 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.function.Predicate;
 
-/// A program that others wrote and that answers over HTTP on this machine, for as long as a test
-/// lasts.
+/// A third-party HTTP service that runs locally for the duration of a test.
 public record ExternalHttpService(ExternalTool.Background program, URI address, HttpClient client)
     implements AutoCloseable {
 
@@ -26,7 +25,7 @@ public record ExternalHttpService(ExternalTool.Background program, URI address, 
     }
   }
 
-  /// Waits until what was started answers that it is ready.
+  /// Waits until the started program reports that it is ready.
   public static ExternalHttpService ready(ExternalTool.Background program, int port) {
     var started =
         new ExternalHttpService(
@@ -41,11 +40,11 @@ public record ExternalHttpService(ExternalTool.Background program, URI address, 
     try {
       return send(path).statusCode();
     } catch (IOException e) {
-      return 0; // it does not listen yet
+      return 0; // not listening yet
     }
   }
 
-  /// Asks again until the answer is the one that is waited for, and returns it.
+  /// Polls until the response matches, and returns it.
   public String await(String path, Predicate<String> wanted) {
     var last = new String[1];
     program.await(() -> {

@@ -30,11 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `bin/lumeo` in a fresh checkout: it has Maven build what it runs, once, and again when a source
-/// of what it runs has changed; and what it built starts from an AOT cache.
+/// Tests `bin/lumeo` in a fresh checkout: it builds with Maven once, rebuilds when a relevant
+/// source changes, and starts from an AOT cache.
 ///
-/// The checkout is a copy. But for one test its Maven is a script that counts its calls and brings
-/// what the real one built before; and where only builds are counted, so is its Java a script.
+/// The checkout is a copy. In all tests but one, Maven is a stub that counts its calls and copies
+/// prebuilt artifacts. Tests that only count builds also stub Java.
 @Order(9)
 @Tag("bin")
 class FirstUseOfACheckoutIT {
@@ -47,7 +47,7 @@ class FirstUseOfACheckoutIT {
   private static final Pattern ARTIFACT =
       Pattern.compile("</parent>\\s*<artifactId>([a-z0-9-]+)</artifactId>");
 
-  /// A dependency on one of our modules that is more than a test's.
+  /// Matches a non-test dependency on a Lumeo module.
   private static final Pattern USED =
       Pattern.compile(
           "<groupId>io\\.lumeo</groupId>\\s*<artifactId>([a-z0-9-]+)</artifactId>\\s*</dependency>");
@@ -69,7 +69,7 @@ class FirstUseOfACheckoutIT {
           files.filter(Files::isRegularFile).forEach(sources::add);
         }
       }
-      try (var files = Files.list(module)) { // the POM, and what npm needs
+      try (var files = Files.list(module)) { // the POM and the npm files
         files.filter(Files::isRegularFile).forEach(sources::add);
       }
     }
@@ -90,10 +90,10 @@ class FirstUseOfACheckoutIT {
             .formatted(calls, BUILT));
   }
 
-  /// Its cache is not made: the next test looks at that of this checkout, made the same way.
+  /// Skips the AOT cache. The next test checks this checkout's cache, which is built the same way.
   @Test
   void theRealMavenBuildsWhatServes() throws IOException {
-    var console = Path.of("app/console/node_modules"); // what npm has brought once
+    var console = Path.of("app/console/node_modules"); // reuse the installed npm packages
     Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));
     var app = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
     var triedAlready = Files.createFile(app.resolve("aot-%s.log".formatted(Runtime.version())));
@@ -137,7 +137,7 @@ class FirstUseOfACheckoutIT {
     buildWithoutTraining();
     var trainings = scratch.resolve("trainings");
     var lumeo = counting();
-    // The first to train goes on only when the other waits for it.
+    // The first training run continues only once the other process is waiting for it.
     script(
         scratch.resolve("java/bin/java"),
         """
@@ -170,7 +170,8 @@ class FirstUseOfACheckoutIT {
     assertThat(tool.run("check").expectExit(1).stderr()).contains("npm is missing");
     tool.run("pages").expectSuccess();
 
-    // npm is there for bin/lumeo, which makes up for it; this Maven does not, so it says it again.
+    // bin/lumeo now finds npm and rebuilds. The stub Maven builds no console, so the warning
+    // repeats.
     buildWithoutTraining();
     assertThat(counting().run("--version").expectSuccess().stderr())
         .contains("lumeo: built without its web console: npm is missing; install the packages");
@@ -197,7 +198,7 @@ class FirstUseOfACheckoutIT {
     }
   }
 
-  /// Whatever the server comes to use one day.
+  /// Covers modules that the server may use in the future.
   @Test
   void everyDirectoryOfModulesButTheTestsIsLookedAt() throws IOException {
     buildWithoutTraining();
@@ -238,7 +239,7 @@ class FirstUseOfACheckoutIT {
     assertThat(second.stderr()).isEmpty();
   }
 
-  /// What was built, but for what makes its cache: so no time goes into one.
+  /// Provides the build output without the AOT training files, to save time.
   private void buildWithoutTraining() throws IOException {
     var built = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
     ExternalTool.named("cp")
@@ -256,7 +257,7 @@ class FirstUseOfACheckoutIT {
     }
   }
 
-  /// With a Java that does nothing.
+  /// Uses a no-op Java stub.
   private ExternalTool counting() throws IOException {
     var java = scratch.resolve("java");
     if (Files.notExists(java)) {
@@ -284,7 +285,7 @@ class FirstUseOfACheckoutIT {
     return Files.readAllLines(calls).size();
   }
 
-  /// The one file of what was built whose name begins and ends so.
+  /// Returns the only build artifact with the given suffix and prefix.
   private Path only(String end, String begin) throws IOException {
     try (var files = Files.walk(checkout.resolve("app/server/target/lumeo"))) {
       var found =
@@ -325,7 +326,7 @@ class FirstUseOfACheckoutIT {
     return modules;
   }
 
-  /// The names of the modules that the server is made of, by the POMs.
+  /// Returns the names of the server's modules, according to the POMs.
   private static List<String> modulesOfTheServer() throws IOException {
     var modules = modules();
     var found = new TreeSet<String>();

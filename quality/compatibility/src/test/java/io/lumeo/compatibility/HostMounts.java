@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/// NBD exports as block devices of this machine, by nbdfuse and a loop device, and file systems
-/// mounted from them. Closing undoes everything, last first. Needs root and `/dev/fuse`.
+/// Attaches NBD exports through nbdfuse and loop devices and mounts their file systems. Closing
+/// undoes everything in reverse order. Needs root and `/dev/fuse`.
 public final class HostMounts implements AutoCloseable {
   private final Path directory;
   private final Deque<Runnable> undo = new ArrayDeque<>();
@@ -18,7 +18,7 @@ public final class HostMounts implements AutoCloseable {
     this.directory = directory;
   }
 
-  /// Makes the export a block device and answers its name, such as `/dev/loop3`.
+  /// Attaches the export and returns the device name, such as `/dev/loop3`.
   public String attach(String uri) throws IOException {
     var point = Files.createTempDirectory(directory, "nbdfuse");
     var pidFile = Path.of(point + ".pid");
@@ -42,7 +42,7 @@ public final class HostMounts implements AutoCloseable {
     return device;
   }
 
-  /// Mounts the file system on the device and answers where.
+  /// Mounts the device and returns the mount point.
   public Path mount(String device, String options) throws IOException {
     var point = Files.createTempDirectory(directory, "mount");
     ExternalTool.named("mount").run("-o", options, device, point).expectSuccess();
@@ -50,7 +50,7 @@ public final class HostMounts implements AutoCloseable {
     return point;
   }
 
-  /// Undoes the latest that is not yet undone: unmounts, or detaches.
+  /// Undoes the most recent remaining mount or attach.
   public void undoLast() {
     undo.pop().run();
   }

@@ -1,11 +1,11 @@
 package io.lumeo.compatibility;
 
-/// A lock on this host's network interfaces, for tests that run beside each other. When an address
-/// comes or goes, Chromium drops its requests with `ERR_NETWORK_CHANGED`, also those to loopback.
+/// A lock on this host's network interfaces for concurrent tests. When an address is added or
+/// removed, Chromium fails its requests with `ERR_NETWORK_CHANGED`, even on loopback.
 public final class HostNetworkLock {
   private HostNetworkLock() {}
 
-  /// Runs what changes the interfaces, or needs them unchanged, once no other test does.
+  /// Runs work that changes the interfaces, or needs them stable, under the lock.
   public static synchronized void exclusively(Runnable work) {
     work.run();
   }

@@ -24,10 +24,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// A shell as a page's reader has one on a host: `lumeo` looks after the guest, everything else is
-/// run in it. The page's disks `/dev/sdb`, `/dev/sdc` are the guest's, and its keys are in the
-/// guest's memory, as `/etc` is that of this machine. Of a shell's language it knows `! `, and
-/// `NAME=$(…)` with `$NAME` after it.
+/// A minimal shell for documentation pages: `lumeo` manages the guest, and all other commands run
+/// inside it. `/dev/sdb` and `/dev/sdc` map to the guest's disks. Keys are kept in guest memory,
+/// because `/etc` is shared with this machine. Supports only `! `, `NAME=$(…)` and `$NAME`.
 public final class HostShell {
   private static final Pattern ASSIGNMENT = Pattern.compile("([a-z]+)=\\$\\((.*)\\)");
 
@@ -49,8 +48,8 @@ public final class HostShell {
         });
   }
 
-  /// @param time by which `lumeo` goes
-  /// @param monitoring watches for the agent
+  /// @param time the clock for `lumeo`
+  /// @param monitoring the agent's monitoring
   public HostShell(
       UserModeLinuxGuest rig,
       Path directory,
@@ -63,17 +62,17 @@ public final class HostShell {
     this.monitoring = monitoring;
   }
 
-  /// Has `lumeo` reach the guest in another way.
+  /// Makes `lumeo` reach the guest through another command runner.
   public HostShell through(CommandRunner other) {
     commands = other;
     return this;
   }
 
-  /// Runs lines one after the other; each must succeed, or fail when it begins with `! `. A dry run
-  /// must find something to do.
+  /// Runs lines in order. Each must succeed, or fail if it starts with `! `. A dry run must report
+  /// pending changes.
   ///
-  /// @param place for messages
-  /// @return what they print
+  /// @param place the location, for error messages
+  /// @return the output
   public String run(String lines, String place) {
     var output = new StringBuilder();
     for (var line : lines.lines().filter(text -> !text.isBlank()).toList()) {
@@ -90,8 +89,7 @@ public final class HostShell {
     return output.toString();
   }
 
-  /// Somebody who is told that an agent changes the same group right now, or was faster each time,
-  /// asks again.
+  /// Retries while the command conflicts with an agent's changes to the same volume group.
   private int lumeoInTurn(String line, StringBuilder output) {
     long end = System.nanoTime() + TestTimeouts.HANG.toNanos();
     while (true) {
@@ -99,7 +97,7 @@ public final class HostShell {
       int exitCode = lumeo(line, said);
       boolean isTaken =
           said.indexOf(" is being changed by process ") >= 0 || said.indexOf("; plan again") >= 0;
-      // What succeeds may quote these words: the record does.
+      // Successful output, such as the audit log, may quote these messages.
       if (exitCode == 0 || !isTaken || System.nanoTime() > end) {
         output.append(said);
         return exitCode;
@@ -129,10 +127,10 @@ public final class HostShell {
     return "";
   }
 
-  /// Runs `lumeo` with these words.
+  /// Runs `lumeo` with the given arguments.
   ///
-  /// @param output is given what it prints
-  /// @return its exit code
+  /// @param output receives the output
+  /// @return the exit code
   public int lumeo(String line, StringBuilder output) {
     var words = LumeoCommand.expandArguments(line.split(" +", -1));
     var out = new StringWriter();

@@ -28,27 +28,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// A process of its own that changes a guest's storage, and gets SIGKILL in the middle of that. Its
-/// commands are run in the guest by the process that started it, so one that has begun goes on as
-/// it would on another host.
+/// A child process that gets SIGKILL while it changes a guest's storage. The parent relays its
+/// commands to the guest, so a started command continues as it would on a remote host.
 public final class KilledProcess {
   private KilledProcess() {}
 
-  /// When it is killed: at the command whose words begin so.
+  /// The time of the kill, relative to the command with a given prefix.
   public enum Moment {
-    /// Before the guest hears of it.
+    /// Before the guest receives the command.
     BEFORE,
-    /// When the guest has done it and nobody has heard that.
+    /// After the guest has run the command, before the result is delivered.
     AFTER
   }
 
-  /// Begins to apply a change, and is dead when this returns.
+  /// Starts applying a change and returns after the process is killed.
   public static void apply(LvmGuest guest, Change change, Moment moment, String command)
       throws IOException, HostCommandException, InterruptedException {
     run(guest, moment, command, Json.writeString(change));
   }
 
-  /// Begins to check the file system of a snapshot, and is dead when this returns.
+  /// Starts checking a snapshot's file system and returns after the process is killed.
   public static void inspect(LvmGuest guest, String snapshot, Moment moment, String command)
       throws IOException, HostCommandException, InterruptedException {
     run(guest, moment, command, "inspect", snapshot);
@@ -70,14 +69,14 @@ public final class KilledProcess {
     try (var from = new DataInputStream(process.getInputStream());
         var to = new DataOutputStream(process.getOutputStream())) {
       serve(guest.rig.commands(), from, to, moment, command);
-      process.destroyForcibly().waitFor(); // before it could see that nobody answers
+      process.destroyForcibly().waitFor(); // before it can notice the missing response
     } finally {
       process.destroyForcibly();
     }
     assertThat(process.exitValue()).as("SIGKILL").isEqualTo(128 + 9);
   }
 
-  /// Runs what it asks for until its time has come.
+  /// Runs the child's commands until the kill point.
   private static void serve(
       CommandRunner guest, DataInputStream from, DataOutputStream to, Moment moment, String last)
       throws IOException, HostCommandException, InterruptedException {
@@ -113,8 +112,8 @@ public final class KilledProcess {
     to.flush();
   }
 
-  /// The process: applies the change, in JSON, to the guest whose directory it is given, or looks
-  /// into one of its snapshots.
+  /// The child's entry point. Applies a JSON-encoded change to the guest in the given directory, or
+  /// inspects one of its snapshots.
   public static void main(String[] arguments) throws InvalidJsonException, StorageSystemException {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
@@ -128,7 +127,7 @@ public final class KilledProcess {
     system.apply(system.plan(change), ProgressMonitor.none());
   }
 
-  /// Commands that the process which started this one runs.
+  /// Relays commands to the parent process.
   private record Relayed(DataInputStream from, DataOutputStream to) implements CommandRunner {
     Relayed(InputStream from, OutputStream to) {
       this(new DataInputStream(from), new DataOutputStream(to));

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A real `lumeo up` in a directory of its own, and the commands that people give beside it: those
-/// in the test's own process, since to start one costs more than most of them do. Closing unmounts
-/// what is still mounted and stops the server.
+/// A real `lumeo up` process in its own directory. Other commands run in the test's process,
+/// because JVM startup costs more than most of them. Closing unmounts remaining mounts and stops
+/// the server.
 public final class LumeoUpProcess implements AutoCloseable {
   private final Path directory;
   private final ExternalTool.Background server;
@@ -21,12 +21,12 @@ public final class LumeoUpProcess implements AutoCloseable {
     this.server = server;
   }
 
-  /// Starts it and returns when it serves. NBD is on the Unix socket only.
+  /// Starts the server and waits until it is ready. NBD listens only on the Unix socket.
   public static LumeoUpProcess in(Path directory) {
     return in(directory, brief());
   }
 
-  /// The same, started by this variant of [#brief].
+  /// Starts the server with the given variant of [#brief].
   static LumeoUpProcess in(Path directory, ExternalTool lumeo) {
     var server = lumeo.start("up", directory, "--nbd", "unix", "--rest", "0", "--verbose");
     try {
@@ -38,12 +38,12 @@ public final class LumeoUpProcess implements AutoCloseable {
     }
   }
 
-  /// `lumeo` for a server that is soon over, so that what the second compiler makes would not pay.
+  /// Returns `lumeo` tuned for a short-lived server, for which C2 compilation does not pay off.
   public static ExternalTool brief() {
     return ExternalTool.of(command()).with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED);
   }
 
-  /// How `lumeo` is run, as words: what is built here, which starts fast.
+  /// Returns the command line of the locally built `lumeo`, which starts quickly.
   public static List<String> command() {
     return List.of(Launcher.path());
   }
@@ -55,7 +55,7 @@ public final class LumeoUpProcess implements AutoCloseable {
     return InProcessCli.run(all.toArray());
   }
 
-  /// Mounts a volume or snapshot, to be unmounted in the end.
+  /// Mounts a volume or snapshot until this object is closed.
   public void mount(String name, Path mountPoint, Object... options) {
     var words = new ArrayList<Object>(List.of("volume", "mount", name, mountPoint));
     words.addAll(List.of(options));
@@ -68,19 +68,19 @@ public final class LumeoUpProcess implements AutoCloseable {
     mounted.remove(name);
   }
 
-  /// Ends the server without a word.
+  /// Kills the server with SIGKILL.
   public void kill() {
     server.kill();
   }
 
-  /// Unmounts what is still mounted.
+  /// Unmounts all remaining mounts.
   public void umountAll() {
     for (var name : List.copyOf(mounted).reversed()) {
       umount(name);
     }
   }
 
-  /// Waits until the server's log says this.
+  /// Waits until the server log contains `text`.
   public void awaitLogged(String text) {
     server.await(() -> server.output().contains(text));
   }

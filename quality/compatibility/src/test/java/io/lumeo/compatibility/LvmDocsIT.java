@@ -37,7 +37,7 @@ class LvmDocsIT {
       var host = new HostShell(rig, directory);
       for (var step : document.steps()) {
         if (step.commands().contains("--auto-extend-at")) {
-          rig.enableDmeventd(); // before, it would only make each command slower
+          rig.enableDmeventd(); // doing this earlier would only slow down each command
         }
         if (step.commands().contains("--encrypt")) {
           rig.loadEncryption();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Volumes move between a real Ceph and every other kind of system, by the commands.
+/// Tests CLI migrations between a real Ceph cluster and every other kind of system.
 @Nightly
 @Tag("ceph")
 @Tag("copies")
@@ -46,7 +46,7 @@ class MigrationIT {
   private static final int BLOCK = 64 << 10;
   private static final Duration BETWEEN_WRITES = Duration.ofMillis(200);
 
-  /// Ends the writer of [LvmGuest], and notes what the volume holds then.
+  /// Stops the writer of [LvmGuest] and records the volume's final contents.
   private static final String STOP =
       """
       set -e
@@ -62,7 +62,7 @@ class MigrationIT {
 
   private final Random random = new Random(1);
 
-  /// What the volume must hold.
+  /// The expected volume contents.
   private byte[] model = {};
 
   @BeforeAll
@@ -83,7 +83,7 @@ class MigrationIT {
       guest.shell("lvcreate -q -T -L 200M --poolmetadatasize 4M -V 48M -n data vg/pool");
       guest.mountNew("ext4", "data");
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=12 conv=fsync");
-      guest.shell("lvextend -q -L 52M vg/data"); // behind the file system is written in Ceph
+      guest.shell("lvextend -q -L 52M vg/data"); // the area past the file system is written in Ceph
       var much = guest.output("sha256sum </mnt/data/much");
 
       guest.startWriting("data");
@@ -135,7 +135,7 @@ class MigrationIT {
         .contains("is now host:vg/data, at /dev/vg/data");
   }
 
-  /// Writes once more when it is told to stop. Returns how often it has written.
+  /// Writes until stopped, then once more. Returns the number of writes.
   private int keepWriting(Path socket, CountDownLatch stopped) throws Exception {
     try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), "")) {
       int count = 0;
@@ -178,7 +178,7 @@ class MigrationIT {
     }
   }
 
-  /// Returns what the start has said.
+  /// Returns the output of the start command.
   private String move(String from, String to) {
     var config = directory.resolve("lumeo.yaml");
     var started =
@@ -220,7 +220,7 @@ class MigrationIT {
             .formatted(directory, options, String.join(", ", hosts)));
   }
 
-  /// What Ceph's own program reads.
+  /// Reads the image with Ceph's own tool.
   private byte[] export(String image) throws IOException {
     var file = directory.resolve("exported");
     Files.deleteIfExists(file);

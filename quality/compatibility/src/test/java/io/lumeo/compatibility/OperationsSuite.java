@@ -63,38 +63,36 @@ public abstract class OperationsSuite {
   private static final long MIB = 1 << 20;
   private static final Instant SCHEDULED = Instant.parse("2026-03-29T01:00:00Z");
 
-  /// A machine with one pool and three volumes in it, named `busy`, `quiet` and `foreign`. Somebody
-  /// writes to `busy` all the time; `quiet` is used by the suite, through the place; that `foreign`
-  /// was made by a person.
+  /// A system with one pool and three volumes: `busy` is written continuously, `quiet` is used by
+  /// the suite through this fixture, and `foreign` was created manually.
   public interface Fixture extends AutoCloseable {
     StorageSystem system();
 
     /// The name of the pool that the volumes draw from.
     String pool();
 
-    /// Writes a file of that name to `quiet`, for good: a line that is its name.
+    /// Durably writes a file to `quiet`. Its only line is its name.
     void write(String name) throws Exception;
 
     /// Whether the volume or snapshot of that uuid holds such a file.
     boolean holds(String uuid, String name) throws Exception;
 
-    /// Writes so much to `quiet` and deletes it again, and leaves the volume so that it can be
-    /// trimmed.
+    /// Writes and deletes `bytes` bytes on `quiet`, leaving the volume ready to be trimmed.
     void writeAndDelete(long bytes) throws Exception;
 
-    /// Gives the disks so much more room. Asked only of a pool that is as large as its disks, and
-    /// so has no [StorageCapability#EXTEND_DATA].
+    /// Adds disk capacity. Called only for a pool that spans its disks and therefore lacks
+    /// [StorageCapability#EXTEND_DATA].
     default void addDiskSpace(long bytes) throws Exception {
       throw new AssertionError("the pool can neither be extended nor given larger disks");
     }
 
-    /// Lets go of `quiet`.
+    /// Releases `quiet`.
     void rest() throws Exception;
 
     /// Whether there are file systems in the volumes, and a host that sees them.
     boolean isLookedInto();
 
-    /// Stops the writer, which must not have met any error, and reads all it wrote once more.
+    /// Stops the writer, asserts that it had no errors and verifies all its data.
     void expectWritten() throws Exception;
 
     @Override
@@ -121,7 +119,7 @@ public abstract class OperationsSuite {
     }
   }
 
-  // --- words
+  // --- helpers
 
   public final Fixture place() {
     return place;
@@ -140,7 +138,7 @@ public abstract class OperationsSuite {
     return place.system().apply(plan, ProgressMonitor.none());
   }
 
-  /// What is there, as it was after the last change: each look costs a host a second.
+  /// Returns the inventory, cached since the last change because a host scan takes a second.
   private Inventory inventory() throws StorageSystemException {
     if (seen == null) {
       seen = place.system().inventory();
@@ -182,7 +180,7 @@ public abstract class OperationsSuite {
     try {
       assertThat(apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
     } catch (StorageSystemException.NotFound _) {
-      // The agent of a served pool hears of the change, and may purge first.
+      // The agent of a served pool is notified of the change and may purge first.
     }
     assertThat(inventory().volume(uuid)).isEmpty();
   }
@@ -230,7 +228,7 @@ public abstract class OperationsSuite {
             1,
             Duration.ofHours(6),
             100);
-    // The host's clock may be a little behind or before ours.
+    // The host's clock may differ slightly from ours.
     var now = Instant.now().plus(Duration.ofHours(1));
     var plan = RetentionPlanner.plan(snapshotsOf(origin), policy, now);
     assertThat(plan.deletions()).hasSizeBetween(1, 2);
@@ -487,7 +485,7 @@ public abstract class OperationsSuite {
     return new Change.CompleteCopy(uuid(name));
   }
 
-  /// As if the process had been killed.
+  /// Simulates a process kill.
   public static final class Died extends Error {
     private static final long serialVersionUID = 1;
   }

@@ -36,8 +36,8 @@ class PackagesIT {
 
   @TempDir private static Path scratch;
 
-  /// The directory of the packages. Their caches take minutes to make, so only the nightly check
-  /// and nightly tests have them.
+  /// Returns the package directory. AOT caches take minutes to build, so only the nightly check and
+  /// nightly tests include them.
   private static Path dist(boolean withCaches) {
     var dir = scratch.resolve(withCaches ? "dist" : "quick");
     if (Files.notExists(dir)) {
@@ -51,7 +51,7 @@ class PackagesIT {
     return dir;
   }
 
-  /// Runs what follows in another root directory, with mounts that end with it.
+  /// Runs a command in a chroot with private mounts.
   private static ExternalTool in(Path root, String user, String... words) {
     var command = new ArrayList<>(PrivateMountNamespace.with());
     command.addAll(
@@ -130,7 +130,7 @@ class PackagesIT {
     actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
   }
 
-  /// A cache of classes is refused where it does not fit, and then this fails.
+  /// The JVM rejects an incompatible class cache, which fails this test.
   @Nightly
   @Test
   void theCacheOfTheArchiveFitsWhereItIsUnpacked() throws IOException {
@@ -168,7 +168,7 @@ class PackagesIT {
     }
   }
 
-  /// Every module of Java that a jar says it needs is in the runtime.
+  /// The runtime contains every Java module that a JAR requires.
   @Test
   void theRuntimeHasWhatTheJarsAskOfJava() throws IOException {
     var home = Files.createDirectory(scratch.resolve("modules"));
@@ -199,8 +199,8 @@ class PackagesIT {
     return found;
   }
 
-  /// Installed where systemd runs, with the pool elsewhere and a host to look after. Of LVM there
-  /// is only a program that tells who runs it.
+  /// Installs under systemd, with a relocated pool and a managed host. LVM is a stub that reports
+  /// the calling user.
   @Test
   @Nightly
   void thePackageInstallsItsServicesRunAndPoolsAreLeftAlone() throws IOException {
@@ -234,7 +234,7 @@ class PackagesIT {
       assertThat(mainProcess(debian)).as("the new program").isNotEqualTo(before);
       expectSnapshot(debian);
 
-      debian.run("systemctl", "start", "lumeo-agent"); // in the server's place
+      debian.run("systemctl", "start", "lumeo-agent"); // instead of the server
       assertThat(debian.run("systemctl", "show", "lumeo-server"))
           .contains("ActiveState=inactive\n", "Result=success\n");
       debian.run("lumeo", "audit", "verify");
@@ -253,7 +253,7 @@ class PackagesIT {
     ExternalTool.named("thin_check").run(tree.resolve("srv/pool/pool.meta")).expectSuccess();
   }
 
-  /// What editors, Prometheus and Grafana are given.
+  /// Files shipped for editors, Prometheus and Grafana.
   private static final List<String> SHARED =
       List.of("lumeo.schema.json", "prometheus/lumeo.rules.yaml", "grafana/lumeo-fleet.json");
 
@@ -269,7 +269,7 @@ class PackagesIT {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /// As the manual says for a pool elsewhere; and nobody waits here for ten seconds.
+  /// Relocates the pool as the manual describes, and avoids a ten-second wait.
   private static void configure(Path tree) throws IOException {
     Files.writeString(
         tree.resolve("etc/lumeo/lumeo.yaml"),
@@ -293,7 +293,7 @@ class PackagesIT {
     return debian.run("systemctl", "show", "--value", "--property=MainPID", "lumeo-server").strip();
   }
 
-  /// What others reach is nobody's process, and can become no other.
+  /// The network-facing process is unprivileged and cannot gain privileges.
   private static void expectFewRights(BootedDebian debian) {
     assertThat(debian.run("grep", "", "/proc/" + mainProcess(debian) + "/status"))
         .containsPattern("Uid:\t[1-9]")
@@ -305,8 +305,8 @@ class PackagesIT {
     assertThat(debian.run("lumeo", "snapshot", "list", "--dir", "/srv/pool")).contains("first");
   }
 
-  /// Copying an image compares every blob with its digest, and each layer with what the
-  /// configuration says of it.
+  /// Copying an image verifies every blob against its digest and every layer against the image
+  /// configuration.
   @Test
   void theImageIsWholeAndServesWithNoSystemAroundIt() throws IOException {
     var copied = scratch.resolve("copied");

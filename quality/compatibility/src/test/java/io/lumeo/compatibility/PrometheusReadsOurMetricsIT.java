@@ -62,8 +62,8 @@ class PrometheusReadsOurMetricsIT {
         .expectSuccess();
   }
 
-  /// Each question of a panel as a rule of its own: what Prometheus does not understand, Grafana
-  /// shows as an empty panel.
+  /// Checks each panel query as a separate rule, because Grafana shows an invalid query as an empty
+  /// panel.
   @Test
   void everyPanelOfTheDashboardsAsksWhatPrometheusUnderstands() throws IOException {
     var file = JsonMapper.builder().build().createObjectNode();
@@ -78,8 +78,8 @@ class PrometheusReadsOurMetricsIT {
     ExternalTool.named("promtool").run("check", "rules", panels).expectSuccess();
   }
 
-  /// Those about the agent's metrics, asked of a Prometheus that has read all of them: a name, a
-  /// label or a join that does not exist answers nothing.
+  /// Runs the queries on agent metrics against a Prometheus that has scraped all of them. A wrong
+  /// name, label or join returns nothing.
   @Test
   void everyPanelOfTheDashboardsShowsSomething() throws IOException {
     page.update(everything(), Instant.now());
@@ -117,7 +117,7 @@ class PrometheusReadsOurMetricsIT {
     result.expectSuccess();
   }
 
-  /// The same trouble, by its fetched metrics there and by its observations here.
+  /// Prometheus evaluates the scraped metrics, and Lumeo its own samples, for the same problems.
   @Test
   void prometheusFindsTheSameAlertsAsWe() throws IOException {
     var fault = fault();
@@ -137,7 +137,8 @@ class PrometheusReadsOurMetricsIT {
               + ExternalHttpService.encoded(
                   "count by (alertname, severity) (ALERTS{alertstate=\"firing\"})");
       prometheus.await(query, body -> alerts(body).containsAll(ours));
-      // There, nothing is inhibited and each step is an alert: milder ones fire beside the gravest.
+      // Prometheus has no inhibition and one alert per threshold, so milder alerts fire along with
+      // the most severe.
       var rules = new TreeSet<String>();
       evaluation.state().alerts().stream()
           .filter(alert -> alert.level() >= 0)
@@ -147,7 +148,7 @@ class PrometheusReadsOurMetricsIT {
     }
   }
 
-  /// What a running agent serves, by its own server: a real pool, and a policy for a volume in it.
+  /// Scrapes a running agent that has a real pool and a policy for one of its volumes.
   @Test
   void prometheusReadsTheAgentsOwnPage() throws Exception {
     var pool = Files.createDirectory(directory.resolve("images"));
@@ -210,7 +211,7 @@ class PrometheusReadsOurMetricsIT {
     }
   }
 
-  /// Some of each part that says something: hosts, pools, volumes, forecasts, policies, the agent.
+  /// Sample metrics from each source: hosts, pools, volumes, forecasts, policies and the agent.
   private static final List<String> EXPORTED =
       List.of(
           "host_up",
@@ -281,7 +282,7 @@ class PrometheusReadsOurMetricsIT {
     return new Served(server);
   }
 
-  /// Everything that is told at once, in trouble.
+  /// Returns samples that trigger every alert without a pending period.
   private static List<MetricSample> fault() {
     var pool = Map.of("host", "db1", "vg", "vg0", "pool", "p");
     var snapshot = Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "s");
@@ -307,7 +308,7 @@ class PrometheusReadsOurMetricsIT {
             (double) Instant.now().minusSeconds(9 * 86_400).getEpochSecond()));
   }
 
-  /// One series of every metric there is.
+  /// Returns one series of every metric.
   private static List<MetricSample> everything() {
     var all = new ArrayList<MetricSample>();
     for (var family : Metric.values()) {

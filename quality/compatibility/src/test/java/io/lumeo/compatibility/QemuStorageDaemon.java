@@ -49,7 +49,7 @@ public final class QemuStorageDaemon implements AutoCloseable {
     execute("blockdev-del", "'node-name': '%s'".formatted(node));
   }
 
-  /// Runs a block job to its end, and fails the test unless it succeeds.
+  /// Runs a block job to completion and asserts that it succeeds.
   public void runJob(String command, String arguments) throws IOException {
     execute(command, "'job-id': 'job', " + arguments);
     while (true) {
@@ -61,7 +61,7 @@ public final class QemuStorageDaemon implements AutoCloseable {
         case "null" -> {
           return;
         }
-        default -> {} // on its way
+        default -> {} // still in progress
       }
     }
   }

@@ -17,15 +17,15 @@ import tools.jackson.databind.json.JsonMapper;
 public final class RecordingWebhook implements AutoCloseable {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
-  /// Much longer than an agent takes on a guest whose one processor is shared.
+  /// Much longer than an agent needs on a guest with one shared CPU.
   public static final Duration TIMEOUT = TestTimeouts.LONG_JOB;
 
   private final HttpServer server;
   private final List<Notification> told = new ArrayList<>();
 
-  /// One of them.
+  /// A received notification.
   ///
-  /// @param about the values of its labels
+  /// @param about the label values
   public record Notification(
       String rule, String title, String meaning, List<String> next, String about) {
     static Notification of(JsonNode alert) {
@@ -71,7 +71,7 @@ public final class RecordingWebhook implements AutoCloseable {
     notifyAll();
   }
 
-  /// Waits until an alert of a matching rule was told whose title or labels say this.
+  /// Waits for an alert of a matching rule whose title or labels contain the given text.
   public synchronized Notification await(String rule, String words) throws InterruptedException {
     var end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {

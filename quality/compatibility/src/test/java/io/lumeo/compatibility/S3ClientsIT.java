@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The S3 of a real cluster, in the hands of the AWS SDK for Python, restic, rclone and s3cmd.
+/// Tests a real cluster's S3 API with the AWS SDK for Python, restic, rclone and s3cmd.
 @Tag("s3")
 @Tag("http")
 @Tag("files")
@@ -127,7 +127,7 @@ class S3ClientsIT {
     }
   }
 
-  /// As a restore of the masters does.
+  /// Suspends a key, as a restore of the masters does.
   private void suspend(S3Cluster.Key key) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
       var name = S3PropertyKeys.KEY + key.id();
@@ -137,7 +137,7 @@ class S3ClientsIT {
     }
   }
 
-  /// Over HTTP it signs each chunk.
+  /// Over HTTP, restic signs each chunk.
   @Nightly
   @Test
   void resticBacksUpPrunesChecksAndRestores(@TempDir Path directory) throws IOException {

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Element;
 
-/// Runs Ceph's `s3-tests`, whole and unchanged, against a real gateway. Each of its tests must end
-/// as `s3-tests.txt` says, which also gives the reason for each that does not pass.
+/// Runs Ceph's complete, unmodified `s3-tests` against a real gateway. `s3-tests.txt` lists the
+/// expected outcomes, with a reason for each test that does not pass.
 ///
-/// `-Donly=EXPRESSION` chooses some, as pytest's `-k` does. Their tracebacks are left in
+/// `-Donly=EXPRESSION` selects tests like pytest's `-k`. Tracebacks are written to
 /// `target/s3-tests.xml`.
 @Tag("s3")
 @Tag("docs")
@@ -33,7 +33,7 @@ class S3ConformanceIT {
   private static final Path EXPECTED =
       ROOT.resolve("quality/compatibility/src/test/resources/io/lumeo/compatibility/s3-tests.txt");
 
-  /// Tests that end alike, for one reason.
+  /// Tests with the same outcome and reason.
   ///
   /// @param outcome `passed`, `failed` or `skipped`
   private record Group(String outcome, String name, List<String> tests) {}
@@ -87,8 +87,8 @@ class S3ConformanceIT {
     Files.deleteIfExists(report);
     try (var cluster = S3Cluster.start(directory)) {
       var settings = Files.writeString(directory.resolve("s3tests.conf"), settings(cluster));
-      // Pytest's own tracebacks parse the 20,000 lines of the suite anew at each failure. And with
-      // one attempt the SDK hides no error of ours.
+      // Pytest's own tracebacks would reparse the suite's 20,000 lines on each failure. SDK retries
+      // are disabled so that they cannot hide server errors.
       var result =
           ExternalTool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
               .within(TestTimeouts.LONG_JOB)
@@ -123,7 +123,7 @@ class S3ConformanceIT {
         .formatted(section, name, name, key.id(), key.secret());
   }
 
-  /// By the name of the test's file and its own, both without `test_`.
+  /// Returns the outcomes by file and test name, both without `test_`.
   private static Map<String, Ended> read(Path report) throws Exception {
     var parser = DocumentBuilderFactory.newDefaultInstance().newDocumentBuilder();
     var cases = parser.parse(report.toFile()).getElementsByTagName("testcase");
@@ -133,7 +133,7 @@ class S3ConformanceIT {
       var name =
           test.getAttribute("classname").replaceFirst(".*\\.test_", "")
               + test.getAttribute("name").replaceFirst("^test_", " ");
-      // A test that fails, and whose cleaning up fails too, is there twice.
+      // A failed test appears twice if its cleanup also fails.
       ended.putIfAbsent(name, endOf(test));
     }
     assertThat(ended).isNotEmpty();

@@ -7,8 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the manual's pages on S3: keys, restic, a bucket that rclone mounts, and copies in a
-/// bucket.
+/// Runs the manual's S3 pages: keys, restic, rclone mounts and backups.
 @Nightly
 @Tag("docs")
 @Tag("s3")

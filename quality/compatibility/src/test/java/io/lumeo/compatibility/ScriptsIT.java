@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The two scripts on machines that lack something: played by a path that has nothing but what a
-/// test puts there.
+/// Tests `bin/lumeo` and `dev` with missing prerequisites, using a PATH that contains only the
+/// programs that a test adds.
 @Tag("readme")
 class ScriptsIT {
   private static final String NO_JDK =
@@ -41,7 +41,7 @@ class ScriptsIT {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /// Lets the machine have this program.
+  /// Adds the real program to the PATH.
   private void real(String program) throws IOException {
     program(programs.resolve(program), "exec " + ExternalTool.find(program) + " \"$@\"");
   }
@@ -57,7 +57,7 @@ class ScriptsIT {
 
   // bin/lumeo
 
-  /// Lumeo as it is installed: the command and the archives, with a cache that is up to date.
+  /// Creates an installation with the launcher, the JARs and an up-to-date cache.
   private Path installed() throws IOException {
     var home = scratch.resolve("lumeo");
     Files.createDirectories(home.resolve("lib"));
@@ -68,7 +68,7 @@ class ScriptsIT {
     return Files.copy(RepositoryPaths.path(Path.of("bin/lumeo")), home.resolve("bin/lumeo"));
   }
 
-  /// A JDK that says where it is in place of running anything.
+  /// Creates a stub JDK that only prints its location.
   private Path jdk(String place, String version) throws IOException {
     var home = scratch.resolve(place);
     program(home.resolve("bin/java"), "echo \"" + home + "\"");
@@ -177,7 +177,7 @@ class ScriptsIT {
 
   // ./dev
 
-  /// The script where nothing of the checkout can be hurt: a check begins by removing its log.
+  /// Copies the script out of the checkout, because a check starts by deleting its log.
   private Path dev() throws IOException {
     Files.createDirectories(scratch.resolve("quality/rig"));
     var packages = Path.of("quality/rig/packages.txt");
@@ -236,7 +236,7 @@ class ScriptsIT {
     assertThat(outcome.stdout()).endsWith("check: FAILED at: programs the tests need\n");
   }
 
-  /// A Debian whose packages are empty programs: it notes what it is asked, and whether services
+  /// The stub package manager installs empty programs. It records its calls and whether services
   /// may be started.
   @Test
   void asRootACheckInstallsWhatIsMissingAndSaysWhat() throws IOException {
@@ -288,8 +288,8 @@ class ScriptsIT {
         + packages;
   }
 
-  /// A repository of one commit, with a Maven that prints its arguments, in which whatever has
-  /// changed affects one module.
+  /// Creates a one-commit repository with a stub Maven that prints its arguments. Any change
+  /// affects one module.
   private Path devInARepository() throws IOException {
     var script = dev();
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
@@ -334,7 +334,7 @@ class ScriptsIT {
         .contains("checking everything")
         .doesNotContain("affected by");
 
-    // None of these shows that the second commit passes whole.
+    // None of these runs shows that the second commit passes the full check.
     commit("second");
     run(script, javaHome(), "check", "--change").expectSuccess();
     program(programs.resolve("shellcheck"), "exit 1");

@@ -14,27 +14,27 @@ public interface ServedVolumes extends AutoCloseable {
 
   void createClone(String name, String snapshot) throws IOException;
 
-  /// The unit in which space is taken and given back.
+  /// Returns the allocation unit.
   int blockBytes();
 
   long mappedBytes(String volume) throws IOException;
 
-  /// What no other volume shares, in one replica.
+  /// Returns the size of the unshared data, counting one replica.
   long exclusiveBytes(String volume) throws IOException;
 
   Path socket();
 
-  /// Opens the volume in the shortest way.
+  /// Opens the volume by the most direct path.
   default BlockDevice open(String volume) throws IOException {
     return connect(volume);
   }
 
-  /// Connects to the volume as a client of our own.
+  /// Connects to the volume with Lumeo's NBD client.
   default NbdClient connect(String volume) throws IOException {
     return NbdClient.connect(UnixDomainSocketAddress.of(socket()), volume);
   }
 
-  /// What NBD clients call the volume.
+  /// Returns the volume's NBD URI.
   default String uri(String volume) {
     return "nbd+unix:///" + volume + "?socket=" + socket();
   }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots on real LVM, carried to another group as they would be to another host.
+/// Tests snapshot replication on real LVM, with a second volume group in place of another host.
 @Order(6)
 @Tag("copies")
 @Tag("lvm")
@@ -67,8 +67,7 @@ class SnapshotCopiesIT {
       assertThat(first.transferredBytes()).isBetween(24 * MIB, 70 * MIB);
       expectSame(guest, "one", first);
 
-      // Much is given back and little is written, on a volume that is larger now; then the way is
-      // cut.
+      // Grow the volume, discard a lot and write a little, then interrupt the transfer.
       guest.shell(
           """
           rm /mnt/data/much; sync; fstrim /mnt/data
@@ -187,8 +186,7 @@ class SnapshotCopiesIT {
     }
   }
 
-  /// From LVM into a pool of Lumeo's own, and from there to LVM: what the one tells the other
-  /// understands.
+  /// Copies from LVM to a native pool and back to verify that the drivers interoperate.
   private void expectSameInAPoolOfOurOwn(LvmGuest guest)
       throws IOException, StorageSystemException {
     var directory = Files.createDirectory(dir.resolve("own"));
@@ -234,7 +232,7 @@ class SnapshotCopiesIT {
     }
   }
 
-  /// Of the first bytes: LVM makes volumes of whole extents.
+  /// Hashes only the first `bytes` bytes, because LVM rounds volumes up to whole extents.
   private static String sum(LvmGuest guest, String volume, long bytes) {
     return guest.output(
         """
@@ -245,7 +243,7 @@ class SnapshotCopiesIT {
         volume, bytes);
   }
 
-  /// Stops after so many bytes.
+  /// Cancels the transfer after `bytes` bytes.
   private record CutAfter(long bytes) implements ProgressMonitor {
     private static long done;
 

@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// A snapshot's name belongs to its volume, on every driver. Volumes `a` and `b` differ in size,
-/// which shows whose snapshot a name selects.
+/// Verifies that snapshot names are scoped to their volume on every driver. Volumes `a` and `b`
+/// differ in size, which shows whose snapshot a name selects.
 final class SnapshotNameContract {
   private static final long A_BYTES = 4 << 20;
   private static final long B_BYTES = 8 << 20;

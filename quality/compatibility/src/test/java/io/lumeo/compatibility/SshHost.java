@@ -9,15 +9,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
-/// This machine as another host behind a real sshd, in a mount namespace of its own. It lets in a
-/// user without rights, whom the real `sudo` allows `env` and nothing else.
+/// Simulates a remote host with a real sshd in a separate mount namespace. It accepts an
+/// unprivileged user who may run only `env` through the real `sudo`.
 public final class SshHost implements AutoCloseable {
   private final Path directory;
 
-  /// Nothing runs before somebody connects.
+  /// Prepares the host. No process runs until a client connects.
   ///
-  /// @param directory made here
-  /// @param setUp a script for root there, before sshd starts
+  /// @param directory the directory to create
+  /// @param setUp a script that runs as root before sshd starts
   public SshHost(Path directory, String setUp) throws IOException {
     this.directory = Files.createDirectories(directory);
     for (var key : List.of("key", "host_key")) {
@@ -72,12 +72,12 @@ public final class SshHost implements AutoCloseable {
                 : name.equals("passwd") ? "rw-r--r--" : "rw-------"));
   }
 
-  /// Unlike that of any other, since `ssh` shares connections by it.
+  /// Returns a unique host name, because `ssh` shares connections by name.
   public String name() {
     return "far%08x".formatted(directory.hashCode());
   }
 
-  /// The program with an `ssh` that knows this host.
+  /// Returns the program with an `ssh` configured for this host.
   public ExternalTool knownTo(ExternalTool program) {
     return program.with("PATH", directory + ":" + System.getenv("PATH"));
   }
@@ -87,7 +87,7 @@ public final class SshHost implements AutoCloseable {
     return Files.readString(directory.resolve("sudo.log"));
   }
 
-  /// Ends the connection that `ssh` keeps, and sshd with it.
+  /// Closes the persistent `ssh` connection, which also stops sshd.
   @Override
   public void close() {
     SshCommandRunner.forDestination(

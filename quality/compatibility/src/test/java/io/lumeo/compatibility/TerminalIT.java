@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands on a terminal, which `script` plays, and without one.
+/// Tests the commands with and without a terminal, which `script` emulates.
 @Tag("cli")
 @Tag("service")
 class TerminalIT {
@@ -38,7 +38,7 @@ class TerminalIT {
     return ExternalTool.of(words(command).toList()).run();
   }
 
-  /// Runs a command on a terminal where nobody types. Output and errors are both the terminal's.
+  /// Runs a command on a terminal without input. Both stdout and stderr go to the terminal.
   private ExternalTool.Result onATerminal(String... command) {
     return typed(quoted(words(command)));
   }

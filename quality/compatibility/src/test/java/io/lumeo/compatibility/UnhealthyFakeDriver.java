@@ -53,7 +53,7 @@ public final class UnhealthyFakeDriver implements StorageDriver {
       String name, Map<String, String> options, Path state, InstantSource clock) {
     var memory = SYSTEMS.computeIfAbsent(name, _ -> troubled(name, clock));
     return new ForwardingStorageSystem(memory) {
-      /// A system in memory gives its pool nothing back by itself.
+      /// The in-memory system does not free pool space automatically.
       @Override
       public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
         var outcome = memory.apply(plan, progress);

@@ -11,14 +11,14 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Passes the connections of one Unix socket on to another, so that a test can act at a certain
-/// point of a client's work, however fast or slow the machine is.
+/// Relays connections between two Unix sockets, so that a test can act at an exact point in a
+/// client's work regardless of machine speed.
 public final class UnixSocketRelay implements Closeable {
   private static final int PIECE_BYTES = 256 << 10;
 
-  /// Stands between the two ends. Called by a thread for each direction of each connection.
+  /// Intercepts relayed data. Called by one thread per direction and connection.
   public interface Gate {
-    /// The bytes go on when it calls `pass`.
+    /// Forwards the bytes by calling `pass`.
     void at(int bytes, Runnable pass);
   }
 
@@ -40,7 +40,7 @@ public final class UnixSocketRelay implements Closeable {
     return socket;
   }
 
-  /// Takes no more connections; those that are open end with their clients.
+  /// Stops accepting connections. Open connections last until their clients close them.
   @Override
   public void close() throws IOException {
     listener.close();
@@ -54,7 +54,7 @@ public final class UnixSocketRelay implements Closeable {
         Thread.ofPlatform().daemon().start(() -> serve(client));
       }
     } catch (IOException _) {
-      // It was closed. Were it anything else, the next client would fail the test.
+      // The listener was closed. After any other error, the next client fails the test.
     }
   }
 
@@ -75,7 +75,7 @@ public final class UnixSocketRelay implements Closeable {
         gate.at(piece.flip().remaining(), () -> write(to, piece));
       }
     } catch (IOException | UncheckedIOException _) {
-      // One end has gone, and the other is told by the end of its input.
+      // One side has disconnected; the other sees end of stream.
     }
   }
 

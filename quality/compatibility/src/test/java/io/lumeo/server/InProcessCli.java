@@ -14,17 +14,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// `lumeo` with all its commands in a test's own process, for tests that ask it much. It is in the
-/// server's package, which is the only one that knows them all.
+/// Runs the full `lumeo` CLI in the test's process, for tests that issue many commands. It is in
+/// the server package, the only one that sees all commands.
 public final class InProcessCli {
   private InProcessCli() {}
 
-  /// Runs a command that waits for no end; arguments are turned to strings.
+  /// Runs a command that exits on its own. Arguments are converted to strings.
   public static ExternalTool.Result run(Object... arguments) {
     return runWith(Map.of(), arguments);
   }
 
-  /// The same with further environment variables.
+  /// Runs a command with additional environment variables.
   public static ExternalTool.Result runWith(Map<String, String> variables, Object... arguments) {
     var real = ProcessEnvironment.real();
     var environment =

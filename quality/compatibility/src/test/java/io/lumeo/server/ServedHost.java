@@ -8,12 +8,12 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// `lumeo serve` in a test's own process, so that its hosts can be the test's. It is in the
-/// server's package since nobody else starts one like this.
+/// Runs `lumeo serve` in the test's process, so that the test can supply the hosts. It is in the
+/// server package to reach the internal startup code.
 public final class ServedHost implements AutoCloseable {
   private final LumeoServer server;
 
-  /// Serves what a configuration says and looks after its hosts.
+  /// Serves and manages the configured systems.
   public ServedHost(Path configuration, ProcessEnvironment surroundings) throws IOException {
     var read = new ConfigurationFile(configuration).read();
     server =
@@ -24,7 +24,7 @@ public final class ServedHost implements AutoCloseable {
     server.startManagement();
   }
 
-  /// As `http://127.0.0.1:9000`.
+  /// Returns the base URL, such as `http://127.0.0.1:9000`.
   public String address() {
     return "http://127.0.0.1:" + server.restAddress().getPort();
   }

@@ -25,15 +25,15 @@ import java.util.stream.Collectors;
 /// ! what it said on its errors
 /// ```
 public final class CommandTranscript {
-  /// Where the recordings of LVM hosts are kept.
+  /// The directory of the LVM host recordings.
   private static final Path LVM_HOSTS = Path.of("drivers/lvm/src/test/resources/io/lumeo/lvm");
 
   private final Map<String, CommandResult> answers = new LinkedHashMap<>();
 
-  /// One that holds nothing yet.
+  /// Creates an empty transcript.
   public CommandTranscript() {}
 
-  /// The recording of the example host by one LVM, such as `debian12.transcript`.
+  /// Loads the example host's recording for one LVM version, such as `debian12.transcript`.
   public static CommandTranscript ofLvmHost(String recording) {
     var file = fileOfLvmHost(recording);
     try {
@@ -43,12 +43,12 @@ public final class CommandTranscript {
     }
   }
 
-  /// Where that recording is.
+  /// Returns the path of a recording.
   public static Path fileOfLvmHost(String recording) {
     return RepositoryPaths.path(LVM_HOSTS).resolve(recording);
   }
 
-  /// What [#write] has kept.
+  /// Reads a file written by [#write].
   public static CommandTranscript read(Path file) throws IOException {
     return parse(Files.readString(file));
   }
@@ -81,7 +81,7 @@ public final class CommandTranscript {
     return text.toString();
   }
 
-  /// The host that gives the same answers again, and knows no other command.
+  /// Returns a runner that replays the recorded results and rejects other commands.
   public CommandRunner replay() {
     return new CommandRunner() {
       @Override
@@ -96,12 +96,12 @@ public final class CommandTranscript {
     };
   }
 
-  /// The answer to a command, if it was recorded.
+  /// Returns the recorded result of a command, if any.
   public Optional<CommandResult> answer(HostCommand command) {
     return Optional.ofNullable(answers.get(command.toString()));
   }
 
-  /// A host whose answers are remembered here.
+  /// Returns a runner that records the results of `host` in this transcript.
   public CommandRunner recording(CommandRunner host) {
     return new CommandRunner() {
       @Override
@@ -119,7 +119,7 @@ public final class CommandTranscript {
     };
   }
 
-  /// The same answers with one of them changed: for what no host could be brought to say.
+  /// Returns a copy with one result modified, for output that cannot be produced on a real host.
   public CommandTranscript with(String commandStart, UnaryOperator<CommandResult> change) {
     var changed = new CommandTranscript();
     changed.answers.putAll(answers);
@@ -131,7 +131,7 @@ public final class CommandTranscript {
     return changed;
   }
 
-  /// The output of the command that begins so.
+  /// Returns the output of the command with the given prefix.
   public String output(String commandStart) {
     return answers.entrySet().stream()
         .filter(entry -> entry.getKey().startsWith(commandStart))
@@ -141,7 +141,7 @@ public final class CommandTranscript {
         .stdout();
   }
 
-  /// Keeps the answers.
+  /// Writes the transcript to a file.
   public void write(Path file) throws IOException {
     var text =
         answers.entrySet().stream()

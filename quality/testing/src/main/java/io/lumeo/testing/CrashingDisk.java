@@ -15,21 +15,19 @@ import java.util.Random;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// A disk in memory with a volatile cache, whose power can be cut at any operation.
+/// An in-memory disk with a volatile cache, whose power can be cut at any operation.
 ///
-/// What was written is read back at once, but only a flush makes it durable. [#crash] gives the
-/// disk as it may be found after the power came back: of the writes that no flush covered, each may
-/// be there, be missing, be torn at 512-byte sectors, or have been overtaken by later ones. A disk
-/// that keeps its flush promise and nothing else is the worst disk that an engine must survive.
+/// Writes are visible immediately but durable only after a flush. [#crash] returns a possible state
+/// after power loss: each unflushed write may be present, missing, torn at 512-byte sectors or
+/// reordered. This is the worst disk that an engine must survive.
 ///
-/// Disks that share a [SimulatedPowerSupply] lose power in the same instant. A copy of a disk, and
-/// so a crash, costs next to nothing, so thousands of crashes can be tried.
+/// Disks that share a [SimulatedPowerSupply] lose power simultaneously. Copies and crashes are
+/// cheap enough to test thousands.
 ///
-/// **Threads.** All methods may be called by many threads at once; each operation is done as a
-/// whole.
+/// Thread-safe; each operation is atomic.
 public final class CrashingDisk implements BlockDevice {
 
-  /// A write, or with no bytes a zeroing, that no flush has covered yet.
+  /// An unflushed write, or a zeroing if it has no bytes.
   private static final class Unflushed {
     private final long offset;
     private final long lengthBytes;
@@ -53,7 +51,7 @@ public final class CrashingDisk implements BlockDevice {
       applyTo(image, offset, offset + lengthBytes);
     }
 
-    /// Applies the sectors that `chosen` says, by their number within the write.
+    /// Applies the sectors selected by `chosen`, indexed within the write.
     void applySectors(DiskImage image, IntPredicate chosen) {
       long end = offset + lengthBytes;
       int number = 0;
@@ -92,8 +90,8 @@ public final class CrashingDisk implements BlockDevice {
     this.power = power;
   }
 
-  /// The disk as it may be found when the power is back, on `power`; which of the possible ones,
-  /// `random` decides. This disk is not changed, so the same crash can be looked at many times.
+  /// Returns a random possible post-crash state, attached to `power`. This disk is unchanged, so
+  /// one crash can be sampled repeatedly.
   public synchronized CrashingDisk crash(Random random, SimulatedPowerSupply power) {
     var survivor = durable.copy();
     switch (random.nextInt(6)) {
@@ -111,7 +109,7 @@ public final class CrashingDisk implements BlockDevice {
     return crash(random, new SimulatedPowerSupply());
   }
 
-  /// The writes reached the disk in order up to one, of which the sectors did up to one.
+  /// Applies a prefix of the writes in order, the last one only partially.
   private void applyPrefix(DiskImage image, Random random) {
     int last = random.nextInt(unflushed.size() + 1);
     unflushed.subList(0, last).forEach(write -> write.applyTo(image));
@@ -122,7 +120,7 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  /// Any of the writes reached the disk, each whole.
+  /// Applies a random subset of complete writes.
   private void applyWholeWrites(DiskImage image, Random random) {
     for (var write : unflushed) {
       if (random.nextBoolean()) {
@@ -131,8 +129,8 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  /// Each sector was written by any of the writes that covered it, or by none. The order in which
-  /// the writes are laid on top of one another is shuffled, so an earlier one may come out on top.
+  /// Gives each sector the data of any write that covered it, or of none. Writes are shuffled, so
+  /// an earlier one may win.
   private void applySectorsInAnyOrder(DiskImage image, Random random) {
     var order = new ArrayList<>(unflushed);
     if (random.nextBoolean()) {
@@ -144,17 +142,17 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  /// The disk with all that was written to it, flushed or not, as after an orderly stop.
+  /// Returns a copy that includes unflushed writes, as after a clean shutdown.
   public synchronized CrashingDisk copy() {
     return new CrashingDisk(current.copy(), sizeBytes, new SimulatedPowerSupply());
   }
 
-  /// Lets `fault` look at every operation from now on; [DiskFault#NONE] ends that.
+  /// Applies `fault` to all subsequent operations; [DiskFault#NONE] clears it.
   public synchronized void inject(DiskFault fault) {
     this.fault = fault;
   }
 
-  /// How many writes, discards and zeroings no flush has covered yet.
+  /// Returns the number of unflushed writes, discards and zeroings.
   public synchronized int unflushedCount() {
     return unflushed.size();
   }
@@ -242,7 +240,7 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
-  /// Grows the disk, durably and at once.
+  /// Extends the disk. The new size is durable immediately.
   @Override
   public void extend(long newSizeBytes) throws IOException {
     meetFault(DiskFault.Operation.EXTEND, sizeBytes, newSizeBytes - sizeBytes);
@@ -261,7 +259,7 @@ public final class CrashingDisk implements BlockDevice {
     sizeBytes = newSizeBytes;
   }
 
-  /// Closes the disk to further I/O. What it holds can still be had with [#crash] and [#copy].
+  /// Rejects further I/O. [#crash] and [#copy] still work.
   @Override
   public synchronized void close() {
     closed = true;

@@ -3,8 +3,8 @@ package io.lumeo.testing;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Something that goes wrong with a [CrashingDisk]: looks at each operation before it is done, and
-/// throws to make it fail without effect. It may also wait, to hold an operation back.
+/// A fault injector for a [CrashingDisk]. It is called before each operation, and may throw to fail
+/// the operation without effect or block to delay it.
 @FunctionalInterface
 public interface DiskFault {
   /// The kinds of operation.
@@ -17,11 +17,11 @@ public interface DiskFault {
     EXTEND
   }
 
-  /// Nothing goes wrong.
+  /// Injects no faults.
   DiskFault NONE = (_, _, _) -> {};
 
-  /// Looks at an operation; offset and length are bytes, both 0 for a flush. What is extended is
-  /// the range that is added.
+  /// Called before an operation. Offset and length are in bytes, and both are 0 for a flush. For an
+  /// extension they describe the added range.
   void before(Operation operation, long offset, long lengthBytes) throws IOException;
 
   /// The `n`-th operation of the kind fails, counted from 1.

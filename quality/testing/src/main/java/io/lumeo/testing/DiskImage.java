@@ -6,17 +6,15 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The content of a disk, of which a copy costs next to nothing: copies share their pages, and a
-/// page is copied when one of them writes to it.
+/// Disk contents with cheap copies, based on copy-on-write pages.
 ///
-/// **Threads.** Not safe for use by many threads, except that images that share pages are
-/// independent of one another.
+/// Not thread-safe, but images that share pages are independent.
 final class DiskImage {
   private static final int PAGE_BYTES = 4096;
   private static final int CHUNK_PAGES = 256;
   private static final AtomicLong OWNERS = new AtomicLong();
 
-  /// Pages with the image that may write to them; those of another are shared.
+  /// Pages tagged with the image that may modify them. Pages with another owner are shared.
   private static final class Chunk {
     final long owner;
     final byte[] @Nullable [] pages;
@@ -31,7 +29,7 @@ final class DiskImage {
 
   private @Nullable Chunk[] chunks;
 
-  /// Replaced at every copy, on both sides, so that neither writes to what was there before it.
+  /// Replaced in both images on every copy, so that neither modifies existing pages.
   private long owner = OWNERS.incrementAndGet();
 
   DiskImage(long sizeBytes) {

@@ -18,11 +18,11 @@ import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// A program of the machine that a test runs: with arguments as a list, no input, a deadline and
-/// bounded output. A program that is not there fails the test with the package to install.
+/// Runs an external program with an argument list, no input, a deadline and bounded output. If the
+/// program is missing, the test fails and names the package to install.
 ///
 /// ```
-/// var info = Tool.named("qemu-img").run("info", "--output=json", uri).expectSuccess().stdout();
+/// var info = ExternalTool.named("qemu-img").run("info", "--output=json", uri).expectSuccess().stdout();
 /// ```
 public final class ExternalTool {
   private static final int OUTPUT_LIMIT_BYTES = 64 << 20;
@@ -42,36 +42,36 @@ public final class ExternalTool {
     this.deadline = deadline;
   }
 
-  /// The program of that name.
+  /// Returns the tool with the given program name.
   public static ExternalTool named(String program) {
     return new ExternalTool(List.of(find(program).toString()), Map.of(), TestTimeouts.HANG);
   }
 
-  /// The program that these first words run, such as a loader with its options.
+  /// Returns a tool for a command prefix, such as a loader with its options.
   public static ExternalTool of(List<String> command) {
     return new ExternalTool(List.copyOf(command), Map.of(), TestTimeouts.HANG);
   }
 
-  /// The same, killed when it takes longer than `deadline`; [TestTimeouts#HANG] unless set.
+  /// Returns a copy that is killed after `deadline`. The default is [TestTimeouts#HANG].
   public ExternalTool within(Duration deadline) {
     return new ExternalTool(command, environment, deadline);
   }
 
-  /// The same, with one more environment variable.
+  /// Returns a copy with an additional environment variable.
   public ExternalTool with(String variable, String value) {
     var more = new HashMap<>(environment);
     more.put(variable, value);
     return new ExternalTool(command, Map.copyOf(more), deadline);
   }
 
-  /// Runs it to its end; arguments are turned to strings.
+  /// Runs the program to completion. Arguments are converted to strings.
   public Result run(Object... arguments) {
     var line = Stream.concat(command.stream(), Stream.of(arguments).map(Object::toString)).toList();
     var builder = new ProcessBuilder(line).redirectInput(Path.of("/dev/null").toFile());
     builder.environment().putAll(environment);
     builder.environment().put("LC_ALL", "C.UTF-8");
-    // Who reads a pipe blocks the carrier of a virtual thread: two would keep all others of this
-    // process waiting on a machine of two processors.
+    // Reading a pipe blocks a virtual thread's carrier, so two readers would starve all other
+    // virtual threads on a two-CPU machine.
     try (var readers = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
       var process = builder.start();
       var stdout = CompletableFuture.supplyAsync(() -> drain(process.getInputStream()), readers);
@@ -79,7 +79,8 @@ public final class ExternalTool {
       boolean ended = process.waitFor(deadline.toNanos(), NANOSECONDS);
       if (!ended) {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
-        // Process.destroyForcibly would also close the output, of which the end says most.
+        // Process.destroyForcibly would also close the output and lose its tail, the most useful
+        // part.
         process.toHandle().destroyForcibly();
         process.waitFor();
       }
@@ -98,7 +99,7 @@ public final class ExternalTool {
     }
   }
 
-  /// Starts it and lets it run beside the test, until it ends by itself or is closed.
+  /// Starts the program in the background. It runs until it exits or is closed.
   public Background start(Object... arguments) {
     var line = Stream.concat(command.stream(), Stream.of(arguments).map(Object::toString)).toList();
     try {
@@ -116,7 +117,7 @@ public final class ExternalTool {
     }
   }
 
-  /// A program that runs beside the test.
+  /// A background process.
   public static final class Background implements AutoCloseable {
     private static final Duration LOOK_AGAIN = Duration.ofMillis(5);
 
@@ -137,7 +138,7 @@ public final class ExternalTool {
       return process.pid();
     }
 
-    /// Waits until `ready` says so; fails the test if the program ends before or takes too long.
+    /// Waits until `ready` is true. Fails the test on timeout or if the program exits first.
     public Background await(BooleanSupplier ready) {
       long end = System.nanoTime() + deadline.toNanos();
       try {
@@ -153,7 +154,7 @@ public final class ExternalTool {
       }
     }
 
-    /// What it has printed so far, errors included.
+    /// Returns the combined stdout and stderr so far.
     public String output() {
       try {
         return Files.readString(output);
@@ -162,7 +163,7 @@ public final class ExternalTool {
       }
     }
 
-    /// Waits for its end by itself and answers the exit status.
+    /// Waits for the process to exit and returns its exit status.
     public int awaitEnd() {
       try {
         if (!process.waitFor(deadline.toNanos(), NANOSECONDS)) {
@@ -175,13 +176,13 @@ public final class ExternalTool {
       }
     }
 
-    /// Kills it at once, as `kill -9` does.
+    /// Kills the process with SIGKILL.
     public void kill() {
       process.toHandle().destroyForcibly();
       awaitEnd();
     }
 
-    /// Kills it if it still runs.
+    /// Kills the process if it is still running.
     @Override
     public void close() {
       kill();
@@ -206,7 +207,7 @@ public final class ExternalTool {
     }
   }
 
-  /// Where the program is.
+  /// Returns the path of a program.
   public static Path find(String program) {
     var directories =
         Stream.concat(
@@ -236,7 +237,7 @@ public final class ExternalTool {
     }
   }
 
-  /// What a program did.
+  /// The exit status and output of a program.
   public record Result(List<String> command, int exit, String stdout, String stderr) {
     /// Fails the test unless the program ended with 0.
     public Result expectSuccess() {

@@ -44,7 +44,7 @@ public final class FakeDriver implements StorageDriver {
               Remedy.inspect("shelfctl check"),
               Remedy.manual("Screw another board to {name}.")));
 
-  /// By state directory and name, so that the commands and the server of one JVM see the same.
+  /// Keyed by state directory and name, so that commands and the server in one JVM share a system.
   private static final Map<Path, InMemoryStorageSystem> SYSTEMS = new ConcurrentHashMap<>();
 
   /// For the [java.util.ServiceLoader].

@@ -58,22 +58,22 @@ public final class FakeOidcProvider implements AutoCloseable {
   public static final String PERSON = "/userinfo";
   public static final String END = "/logout";
 
-  /// Shared by all providers: making an RSA key takes longer than most tests.
+  /// Shared by all providers, because generating an RSA key takes longer than most tests.
   private static final KeyPair FIRST_KEY = newKey();
 
   /// How tokens are signed.
   public enum Signing {
-    /// As the provider says it does.
+    /// Signed as advertised.
     RS256,
-    /// With a key that it does not show, under the name of one that it does.
+    /// Signed with an unpublished key, under the ID of a published one.
     RS256_BY_ANOTHER,
-    /// With the public key as if it were a secret.
+    /// Signed with the public key as an HMAC secret.
     HS256_BY_PUBLIC_KEY,
-    /// Not at all.
+    /// Unsigned.
     NONE
   }
 
-  /// What was asked for with a code.
+  /// The request for which an authorization code was issued.
   private record AuthorizationRequest(String back, String nonce, String challenge) {}
 
   private final HttpServer server;
@@ -107,7 +107,7 @@ public final class FakeOidcProvider implements AutoCloseable {
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0));
   }
 
-  /// One that proves who it is by a certificate that nobody knows; it is put into the directory.
+  /// Starts a provider with an untrusted TLS certificate, which is written to the directory.
   public static FakeOidcProvider startWithTls(Path directory)
       throws IOException, GeneralSecurityException {
     var store = directory.resolve("provider.p12");
@@ -130,20 +130,21 @@ public final class FakeOidcProvider implements AutoCloseable {
     return new FakeOidcProvider(server);
   }
 
-  /// Its address. By this name it is another site than `127.0.0.1`, as it is in life.
+  /// Returns the issuer URL. Its host name makes it a different site from `127.0.0.1`, as in
+  /// production.
   public URI issuer() {
     var scheme = server instanceof HttpsServer ? "https" : "http";
     return URI.create("%s://localhost:%d".formatted(scheme, server.getAddress().getPort()));
   }
 
-  // What it can be told
+  // Test controls
 
-  /// Has its tokens say this, whatever is true; null leaves it out.
+  /// Overrides a token claim; null omits it.
   public synchronized void setClaims(String claim, @Nullable Object value) {
     claims.put(claim, value);
   }
 
-  /// Tells this only to those who ask for the person.
+  /// Sets a claim that only the UserInfo endpoint returns.
   public synchronized void setUserInfo(String claim, @Nullable Object value) {
     person.put(claim, value);
   }
@@ -152,33 +153,33 @@ public final class FakeOidcProvider implements AutoCloseable {
     signing = how;
   }
 
-  /// Signs with a new key from now on, and no longer shows the old one.
+  /// Rotates the signing key and stops publishing the old one.
   public void changeKey() {
     key = newKey();
     keyId = UUID.randomUUID().toString();
   }
 
-  /// Answers a path with this text from now on.
+  /// Responds to all further requests for `path` with `text`.
   public void returnGarbage(String path, String text) {
     nonsense.put(path, text);
   }
 
-  /// Answers nothing more, until it is closed.
+  /// Stops responding until closed.
   public void hang() {
     isHanging = true;
   }
 
-  /// Sends people back without a code.
+  /// Redirects users back with an error instead of a code.
   public void reject(String error) {
     refusal = error;
   }
 
-  /// How often a path was asked for.
+  /// Returns the number of requests for a path.
   public long requests(String path) {
     return requests.stream().filter(path::equals).count();
   }
 
-  // What it answers
+  // Endpoints
 
   private void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
@@ -247,7 +248,8 @@ public final class FakeOidcProvider implements AutoCloseable {
     exchange.sendResponseHeaders(302, -1);
   }
 
-  /// Only who shows a token of this provider is sent back; others would be asked first.
+  /// Redirects only clients that present a token from this provider; a real provider would prompt
+  /// the others.
   private void end(HttpExchange exchange) throws IOException {
     var query = form(exchange.getRequestURI().getRawQuery());
     if (!given.contains(query.getOrDefault("id_token_hint", ""))
@@ -261,7 +263,7 @@ public final class FakeOidcProvider implements AutoCloseable {
     exchange.sendResponseHeaders(302, -1);
   }
 
-  /// A code is good once, for who can show what the challenge was made of.
+  /// A code is valid once, and only with the matching PKCE verifier.
   private void redeem(HttpExchange exchange) throws IOException, GeneralSecurityException {
     var basic =
         Base64.getEncoder()

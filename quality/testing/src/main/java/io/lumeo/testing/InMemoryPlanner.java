@@ -32,7 +32,7 @@ final class InMemoryPlanner {
     this.builder = new InMemoryPlanBuilder(store, now);
   }
 
-  /// One step: what it is called, and what it does.
+  /// A plan step with its title and action.
   record Effect(String title, Runnable action) {}
 
   /// The steps of a change, in one group.
@@ -107,7 +107,7 @@ final class InMemoryPlanner {
     return new Unsupported("%s does not support %s".formatted(store.system, change.kind()));
   }
 
-  // --- what is named
+  // --- lookups
 
   private InMemoryStorageState.Content volume(String uuid) throws NotFound {
     return builder.content(uuid);

@@ -31,19 +31,19 @@ final class InMemoryStorageState {
   final Map<String, ThinPool> pools = new LinkedHashMap<>();
   final Map<String, Content> volumes = new LinkedHashMap<>();
 
-  /// Devices of no group that hold something, by their paths.
+  /// The paths of devices that contain data but belong to no group.
   final Set<String> devicesInUse = new HashSet<>();
 
-  /// What no pool or volume of this system can do.
+  /// The capabilities that no pool or volume of this system has.
   final Set<StorageCapability> lacking = EnumSet.noneOf(StorageCapability.class);
 
-  /// What precedes a volume's uuid in its network address; null if volumes are local devices.
+  /// The prefix of the UUID in a volume's network address; null if volumes are local devices.
   @Nullable String addressPrefix;
 
   final String system;
   private int lastUuid;
 
-  /// @param system whose store it is: no two systems have the same uuid
+  /// @param system the system name, which makes UUIDs unique across systems
   InMemoryStorageState(String system) {
     this.system = system;
   }
@@ -110,7 +110,7 @@ final class InMemoryStorageState {
     boolean tooSlow;
     SortedSet<String> tags = new TreeSet<>();
 
-    /// What stands in which block of a thin volume, as far as that is played.
+    /// The simulated block contents of a thin volume.
     InMemoryVolumeBlocks blocks = new InMemoryVolumeBlocks();
 
     Content(
@@ -144,7 +144,8 @@ final class InMemoryStorageState {
     return "%s-%s-%06d".formatted(prefix, system, lastUuid);
   }
 
-  /// What is given out in a group: pools with their metadata and its spare, thick volumes, stores.
+  /// Returns a group's allocated space: pools with their metadata and its spare, thick volumes and
+  /// snapshot stores.
   long usedBytes(Group group) {
     var spare = 0L;
     var used = 0L;

@@ -34,41 +34,41 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A storage system in memory that keeps the promises of [StorageSystem]: plans hold for one
-/// sequence, a plan that was begun is found again, what Lumeo did not make is never removed. It can
-/// be as unreliable as one is told by a seed.
+/// An in-memory [StorageSystem] that honors the contract: a plan is valid for one sequence number,
+/// unfinished plans can be found, and objects that Lumeo did not create are never removed. Supports
+/// seeded fault injection.
 ///
 /// ```
 /// var host = new InMemoryStorageSystem("host", clock).group("vg0", 100 * GIB).thinPool("vg0", "thin", 50 * GIB, GIB);
 /// host.thinVolume("thin", "home", 10 * GIB);
 /// ```
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class InMemoryStorageSystem implements StorageSystem {
 
-  /// What can go wrong with one call.
+  /// The faults that can be injected into a call.
   public enum InjectedFault {
-    /// Nothing is done, and it says so.
+    /// The call fails without effect.
     FAILS,
-    /// Nothing is done, and nobody knows.
+    /// The call times out without effect.
     HANGS,
-    /// It is done, and nobody knows.
+    /// The call takes effect, then times out.
     HANGS_AFTERWARDS,
     /// The first step is done and the plan stays unfinished.
     HALF,
-    /// It is begun and taken back.
+    /// The plan is started and rolled back.
     IS_UNDONE,
     /// The host cannot be reached; nothing is done.
     IS_NOT_REACHED,
-    /// It is done, and what it says makes no sense.
+    /// The call takes effect but returns an invalid response.
     ANSWERS_GARBAGE,
-    /// It is done, and the process ends before it hears of that.
+    /// The call takes effect, and the process crashes before seeing the result.
     CRASHES_AFTERWARDS,
-    /// The process ends before it is done.
+    /// The process crashes before the call takes effect.
     CRASHES
   }
 
-  /// The process ended: no handler of a failure must see it.
+  /// A simulated process crash, which error handlers must not catch.
   public static final class Crash extends Error {
     private static final long serialVersionUID = 1;
 
@@ -94,9 +94,9 @@ public final class InMemoryStorageSystem implements StorageSystem {
     this.store = new InMemoryStorageState(name);
   }
 
-  // --- what is there
+  // --- setup
 
-  /// With a volume group of one device.
+  /// Adds a volume group with one device.
   public synchronized InMemoryStorageSystem group(String group, long sizeBytes) {
     var made = new InMemoryStorageState.Group(store.nextUuid("vg"), group);
     store.groups.put(made.uuid, made);
@@ -104,13 +104,13 @@ public final class InMemoryStorageSystem implements StorageSystem {
     return this;
   }
 
-  /// With a device that holds something, so that no group may be given it.
+  /// Adds a device that contains data and therefore cannot join a group.
   public synchronized InMemoryStorageSystem deviceInUse(String path) {
     store.devicesInUse.add(path);
     return this;
   }
 
-  /// With a thin pool in a group.
+  /// Adds a thin pool to a group.
   public synchronized InMemoryStorageSystem thinPool(
       String group, String pool, long dataBytes, long metadataBytes) {
     var made = new InMemoryStorageState.ThinPool(store.nextUuid("pool"), pool, groupNamed(group));
@@ -120,7 +120,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
     return this;
   }
 
-  /// With a thin pool that has neither a group nor metadata, and can grow to `limitBytes`.
+  /// Adds a thin pool without a group or metadata that can grow to `limitBytes`.
   public synchronized InMemoryStorageSystem standalonePool(
       String pool, PoolTraits traits, long dataBytes, long limitBytes) {
     var hidden = new InMemoryStorageState.Group(store.nextUuid("pool"), pool);
@@ -133,29 +133,29 @@ public final class InMemoryStorageSystem implements StorageSystem {
     return this;
   }
 
-  /// Without these capabilities: they are not shown, and the changes that need them are refused.
+  /// Removes capabilities. Changes that need them are rejected.
   public synchronized InMemoryStorageSystem without(StorageCapability... capabilities) {
     store.lacking.addAll(List.of(capabilities));
     return this;
   }
 
-  /// With volumes that are reached over the network, at `prefix` + `UUID/0`, and have no device.
+  /// Serves volumes over the network at `prefix` + `UUID/0` instead of as devices.
   public synchronized InMemoryStorageSystem servedAt(String prefix) {
     store.addressPrefix = prefix;
     return this;
   }
 
-  /// Makes a thin volume with a file system, mounted.
+  /// Creates a thin volume with a mounted file system.
   ///
-  /// @return its uuid
+  /// @return its UUID
   public synchronized String thinVolume(String pool, String volume, long sizeBytes) {
     var thin = poolNamed(pool);
     return add(volume, Volume.Kind.THIN, thin.group, thin, sizeBytes);
   }
 
-  /// Makes a thick volume with a file system, mounted.
+  /// Creates a thick volume with a mounted file system.
   ///
-  /// @return its uuid
+  /// @return its UUID
   public synchronized String thickVolume(String group, String volume, long sizeBytes) {
     return add(volume, Volume.Kind.THICK, groupNamed(group), null, sizeBytes);
   }
@@ -189,10 +189,10 @@ public final class InMemoryStorageSystem implements StorageSystem {
         .orElseThrow();
   }
 
-  // --- what others do to it
+  // --- external activity
 
-  /// Somebody writes new files to a volume: its file system, its pool and the stores of its classic
-  /// snapshots fill.
+  /// Simulates writing new files, which fills the file system, the pool and any classic snapshot
+  /// stores.
   public synchronized void write(String uuid, long bytes) {
     var volume = content(uuid);
     volume.fileSystemUsed = Math.min(volume.fileSystemBytes, volume.fileSystemUsed + bytes);
@@ -209,12 +209,12 @@ public final class InMemoryStorageSystem implements StorageSystem {
     }
   }
 
-  /// Somebody overwrites parts of a thin volume: it has another content there than ever before.
+  /// Overwrites a range of a thin volume with unique content.
   public synchronized void overwrite(String uuid, VolumeRange part) {
     content(uuid).blocks.overwrite(part);
   }
 
-  /// Whether two volumes, of one system or of two, hold the same in the parts that are played.
+  /// Returns whether two volumes, possibly on different systems, have the same simulated contents.
   public boolean hasSameContent(String uuid, InMemoryStorageSystem other, String otherUuid) {
     return blocks(uuid).equals(other.blocks(otherUuid));
   }
@@ -223,50 +223,50 @@ public final class InMemoryStorageSystem implements StorageSystem {
     return content(uuid).blocks;
   }
 
-  /// Somebody deletes files of a volume; their blocks stay in the pool until they are trimmed.
+  /// Simulates deleting files. Their blocks stay allocated until trimmed.
   public synchronized void delete(String uuid, long bytes) {
     var volume = content(uuid);
     volume.fileSystemUsed = Math.max(0, volume.fileSystemUsed - bytes);
   }
 
-  /// A pool's metadata fills.
+  /// Consumes pool metadata space.
   public synchronized void useMetadata(String pool, long bytes) {
     var thin = poolNamed(pool);
     thin.metadataUsed = Math.min(thin.metadataBytes, thin.metadataUsed + bytes);
   }
 
-  /// Gives a pool's space back, as when something else in it was removed.
+  /// Frees pool data space, as if another volume had been removed.
   public synchronized void freeData(String pool, long bytes) {
     var thin = poolNamed(pool);
     thin.dataUsed = Math.max(0, thin.dataUsed - bytes);
   }
 
-  /// Somebody opens or closes a volume.
+  /// Marks a volume as open or closed.
   public synchronized void setOpen(String uuid, boolean open) {
     content(uuid).open = open;
   }
 
-  /// Somebody lets a volume be written to, or does not.
+  /// Marks a volume as read-only or writable.
   public synchronized void setReadOnly(String uuid, boolean readOnly) {
     content(uuid).readOnly = readOnly;
   }
 
-  /// Somebody mounts or unmounts a volume.
+  /// Marks a volume as mounted or unmounted.
   public synchronized void setMounted(String uuid, boolean mounted) {
     content(uuid).mounted = mounted;
   }
 
-  /// The content of a snapshot can no longer be read, or can again.
+  /// Marks a snapshot as readable or unreadable.
   public synchronized void setReadable(String uuid, boolean readable) {
     content(uuid).readable = readable;
   }
 
-  /// A snapshot holds something that nobody can look into.
+  /// Marks a snapshot's contents as not verifiable.
   public synchronized void setNotVerifiable(String uuid) {
     content(uuid).verifiable = false;
   }
 
-  /// A snapshot holds nothing with a signature.
+  /// Marks a snapshot as having no recognizable signature.
   public synchronized void setRaw(String uuid) {
     content(uuid).raw = true;
   }
@@ -276,44 +276,44 @@ public final class InMemoryStorageSystem implements StorageSystem {
     content(uuid).tooSlow = true;
   }
 
-  /// The system extends a pool by itself, or does not.
+  /// Sets or clears the system's own auto-extend rule for a pool.
   public synchronized void setAutoExtend(String pool, Pool.@Nullable AutoExtendRule rule) {
     poolNamed(pool).selfExtension = rule;
   }
 
-  /// How a pool is.
+  /// Sets the health of a pool.
   public synchronized void setHealth(String pool, HealthStatus health) {
     poolNamed(pool).health = health;
   }
 
-  /// Somebody else changes the group's metadata.
+  /// Simulates an external change to the group's metadata.
   public synchronized void touch(String group) {
     groupNamed(group).sequence++;
   }
 
-  /// Lets something go wrong with each call by this probability, 0 to 1.
+  /// Injects a fault into each call with the given probability, from 0 to 1.
   public synchronized void unreliable(Random seeded, double chance, Set<InjectedFault> only) {
     random = seeded;
     probability = chance;
     mishaps = List.copyOf(EnumSet.copyOf(only));
   }
 
-  /// Nothing goes wrong any more.
+  /// Stops injecting faults.
   public synchronized void reliable() {
     probability = 0;
   }
 
-  /// What there is, whatever goes wrong with calls.
+  /// Returns the inventory, bypassing fault injection.
   public synchronized Inventory contents() {
     return store.inventory(clock.instant());
   }
 
-  /// Every plan of which something was done, in order.
+  /// Returns all fully or partly applied plans, in order.
   public synchronized List<Plan> applied() {
     return List.copyOf(applied);
   }
 
-  /// Every look into a snapshot.
+  /// Returns all inspection requests.
   public synchronized List<InspectionRequest> inspections() {
     return List.copyOf(inspections);
   }
@@ -626,7 +626,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
     }
   }
 
-  /// Its volumes share no blocks, so each frees all that it holds.
+  /// Volumes share no blocks here, so all their space is exclusive.
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {

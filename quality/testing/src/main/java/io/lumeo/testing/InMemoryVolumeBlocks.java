@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class InMemoryVolumeBlocks {
   static final int BLOCK_BYTES = 64 << 10;
 
-  /// No two writes leave the same.
+  /// Gives every write unique content.
   private static final AtomicLong LAST = new AtomicLong();
 
   private final TreeMap<Long, Long> blocks;
@@ -46,7 +46,7 @@ final class InMemoryVolumeBlocks {
     inherited.retainAll(blocks.keySet());
   }
 
-  /// Writes a block that somebody has read elsewhere.
+  /// Writes a block that was read from another volume.
   synchronized void write(long offset, ByteBuffer block) {
     blocks.put(offset / BLOCK_BYTES, block.getLong(block.position()));
     inherited.remove(offset / BLOCK_BYTES);
@@ -81,7 +81,7 @@ final class InMemoryVolumeBlocks {
     return tidy(inherited.stream().map(InMemoryVolumeBlocks::extent).toList());
   }
 
-  /// Changes a block behind the back of the mappings, as a failing disk does.
+  /// Changes a block without updating the mappings, as a failing disk does.
   synchronized void corrupt(long offset) {
     blocks.put(offset / BLOCK_BYTES, LAST.incrementAndGet());
   }

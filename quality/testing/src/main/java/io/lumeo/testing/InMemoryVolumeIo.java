@@ -10,16 +10,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Parts of a volume in memory, in whole blocks. Its line can be cut at each call.
+/// Block-aligned I/O on ranges of an in-memory volume. The simulated connection can fail on any
+/// call.
 final class InMemoryVolumeIo implements VolumeRangeChannel {
   private final InMemoryVolumeBlocks blocks;
   private final List<VolumeRange> parts;
   private final Link line;
 
-  /// Where each block of the run lies in the volume.
+  /// The volume offset of each block in the run.
   private final List<Long> offsets = new ArrayList<>();
 
-  /// What stands between the caller and the volume.
+  /// The simulated connection to the volume.
   @FunctionalInterface
   interface Link {
     void pass() throws StorageSystemException;

@@ -7,20 +7,19 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/// The metadata of a thin pool in a file that nobody has open, for tests that damage it or change
-/// what its superblock says. It knows as little of the format as that takes, and none of it from
-/// the program. Offsets are in bytes.
+/// Corrupts the metadata file of a closed thin pool or edits its superblock. It uses minimal
+/// knowledge of the format, independent of production code. Offsets are in bytes.
 public record MetadataFileCorruptor(Path path) {
-  /// Where the superblock has its flags, whose lowest bit is needs-check.
+  /// The superblock offset of the flags, whose lowest bit is needs-check.
   public static final int FLAGS = 4;
 
-  /// Where the superblock has its version.
+  /// The superblock offset of the version.
   public static final int VERSION = 40;
 
-  /// Where the superblock has the snapshot clock.
+  /// The superblock offset of the snapshot clock.
   public static final int SNAPSHOT_TIME = 44;
 
-  /// Where the superblock has the flags of the features that a reader has to know.
+  /// The superblock offset of the incompatible feature flags.
   public static final int INCOMPATIBLE_FEATURES = 360;
 
   private static final int BLOCK_BYTES = 4096;
@@ -42,7 +41,7 @@ public record MetadataFileCorruptor(Path path) {
     }
   }
 
-  /// Gives one byte another value; no checksum hears of it.
+  /// Changes one byte without updating any checksum.
   public void damage(long offset) throws IOException {
     try (var file = new RandomAccessFile(path.toFile(), "rw")) {
       file.seek(offset);
@@ -52,7 +51,8 @@ public record MetadataFileCorruptor(Path path) {
     }
   }
 
-  /// The block of the root of the mappings of the first device: its only leaf, while it has few.
+  /// Returns the root block of the first device's mapping tree, which is its only leaf while the
+  /// tree is small.
   public long firstLeaf() throws IOException {
     var devices = block(block(0).getLong(MAPPING_ROOT));
     return devices.getLong(KEYS + Long.BYTES * devices.getInt(MAX_ENTRIES));

@@ -6,10 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/// A test that runs in `./dev check --nightly`, or when it is asked for by name.
+/// Marks a test that runs only in `./dev check --nightly` or when selected by name.
 ///
-/// It is for slow tests that deepen what every check proves: on a second LVM or database, or
-/// exhaustively. `docs/design/testing.md` must list each.
+/// Use it for slow tests that extend regular coverage, such as exhaustive runs or a second LVM
+/// version or database. Each must be listed in `docs/design/testing.md`.
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("nightly")

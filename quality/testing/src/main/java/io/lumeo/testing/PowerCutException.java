@@ -2,7 +2,8 @@ package io.lumeo.testing;
 
 import java.io.IOException;
 
-/// The power went away; what was not durable is lost or torn. See [SimulatedPowerSupply].
+/// Signals a simulated power failure. Unflushed writes are lost or torn. See
+/// [SimulatedPowerSupply].
 public final class PowerCutException extends IOException {
   private static final long serialVersionUID = 1;
 

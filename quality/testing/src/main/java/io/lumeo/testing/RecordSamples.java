@@ -48,7 +48,7 @@ public final class RecordSamples {
               MemorySegment.class, List.of(MemorySegment.ofArray(new byte[] {1, 2, 3}).asSlice(1))),
           Map.entry(Path.class, List.of(Path.of("/a/b"))));
 
-  /// The records being generated: one that contains itself would have no end.
+  /// The records being generated, tracked to prevent infinite recursion.
   private final Set<Class<?>> open = new HashSet<>();
 
   private RecordSamples() {}

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 public final class RepositoryPaths {
   private RepositoryPaths() {}
 
-  /// The top directory: what the build says, else the nearest directory upwards that has our rig.
+  /// Returns the repository root given by the build, or else the nearest ancestor directory that
+  /// contains the test rig.
   public static Path root() {
     String told = System.getProperty("lumeo.root", "");
     if (!told.isBlank() && Files.isDirectory(Path.of(told, "quality", "rig"))) {

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// A volume `db` of 1500 bytes that has its name in the tiny pool `names`, and takes the space of
-/// the pool `data` of 1000, as new ones will. Each name is also the uuid.
+/// A sample inventory with a separate data pool. The 1500-byte volume `db` belongs to the tiny pool
+/// `names` but, like new volumes, stores its data in the 1000-byte pool `data`. Names double as
+/// UUIDs.
 public final class SampleDataPool {
   private SampleDataPool() {}
 

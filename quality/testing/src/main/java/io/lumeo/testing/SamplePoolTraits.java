@@ -27,7 +27,7 @@ public final class SamplePoolTraits {
       new PoolTraits(
           "volume group", false, true, null, false, null, SnapshotNamingRules.DEFAULT, REMEDIES);
 
-  /// Thin, and draws from a group.
+  /// A thin pool in a volume group.
   public static final PoolTraits THIN_POOL =
       new PoolTraits(
           "thin pool",
@@ -39,7 +39,7 @@ public final class SamplePoolTraits {
           SnapshotNamingRules.DEFAULT,
           REMEDIES);
 
-  /// Thin, and stands alone.
+  /// A standalone thin pool.
   public static final PoolTraits LUMEO_POOL =
       new PoolTraits(
           "Lumeo pool",

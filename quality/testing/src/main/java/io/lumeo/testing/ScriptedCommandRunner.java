@@ -12,48 +12,47 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/// A host that a test answers for, and that can be as unreliable as one is told by a seed: commands
-/// fail, hang, are killed, answer garbage or lose their connection, before or after they did what
-/// they are for.
+/// A scripted command runner with seeded fault injection. Commands can fail, hang, be killed, print
+/// garbage or lose their connection, before or after taking effect.
 ///
 /// ```
 /// var host = ScriptedCommandRunner.answering(model::run).unreliable(new Random(seed), 0.1);
 /// ```
 ///
-/// Safe for use by several threads if the script is.
+/// Thread-safe if the script is.
 public final class ScriptedCommandRunner implements CommandRunner {
 
-  /// What a host does in place of this one: changes what it has, and answers.
+  /// Simulates a host by updating its state and returning a result.
   @FunctionalInterface
   public interface Script {
     CommandResult run(HostCommand command) throws HostCommandException, InterruptedException;
   }
 
-  /// What can go wrong with one command.
+  /// The faults that can be injected into a command.
   public enum InjectedFault {
-    /// It does nothing and says that it failed.
+    /// The command fails without effect.
     FAILS,
-    /// It could not be started.
+    /// The command cannot be started.
     IS_NOT_STARTED,
-    /// It does nothing until its deadline.
+    /// The command times out without effect.
     HANGS,
-    /// It does what it is for, and then nothing until its deadline.
+    /// The command takes effect, then times out.
     HANGS_AFTERWARDS,
-    /// It waits in the kernel, has done nothing and cannot be killed.
+    /// The command blocks in the kernel without effect and cannot be killed.
     IS_STUCK,
-    /// Somebody kills it before it has done anything.
+    /// The command is killed before it takes effect.
     IS_KILLED,
-    /// Somebody kills it after it has done what it is for.
+    /// The command is killed after it takes effect.
     IS_KILLED_AFTERWARDS,
-    /// It does what it is for, and its answer is bytes without sense.
+    /// The command takes effect but prints garbage.
     ANSWERS_GARBAGE,
-    /// It does what it is for, and its answer breaks off in the middle.
+    /// The command takes effect but its output is truncated.
     ANSWERS_HALF,
     /// The host cannot be reached.
     IS_NOT_REACHED,
-    /// It does what it is for, and the connection is lost.
+    /// The command takes effect, then the connection is lost.
     LOSES_CONNECTION,
-    /// The thread that waits for it is interrupted; it has done what it is for.
+    /// The command takes effect, and the waiting thread is interrupted.
     IS_INTERRUPTED
   }
 
@@ -80,33 +79,34 @@ public final class ScriptedCommandRunner implements CommandRunner {
     return new ScriptedCommandRunner(script, new Random(0), 0, EnumSet.allOf(InjectedFault.class));
   }
 
-  /// The same, where something goes wrong with each command by this probability, 0 to 1.
+  /// Returns a runner that injects a fault into each command with the given probability, from 0 to
+  /// 1.
   public ScriptedCommandRunner unreliable(Random random, double probability) {
     return new ScriptedCommandRunner(
         script, random, probability, EnumSet.allOf(InjectedFault.class));
   }
 
-  /// The same, where only these go wrong.
+  /// Returns a runner that injects only the given faults.
   public ScriptedCommandRunner with(Set<InjectedFault> only) {
     return new ScriptedCommandRunner(script, random, probability, only);
   }
 
-  /// An answer of status 0.
+  /// Returns a result with exit status 0.
   public static CommandResult success(String stdout) {
     return new CommandResult(0, stdout, "", Duration.ZERO, false);
   }
 
-  /// An answer of another status.
+  /// Returns a result with a nonzero exit status.
   public static CommandResult failure(int exit, String stderr) {
     return new CommandResult(exit, "", stderr, Duration.ZERO, false);
   }
 
-  /// What was asked for so far, whatever became of it.
+  /// Returns all requested commands, regardless of outcome.
   public List<HostCommand> executed() {
     return List.copyOf(executed);
   }
 
-  /// What went wrong so far.
+  /// Returns the faults injected so far.
   public List<InjectedFault> injectedFaults() {
     return List.copyOf(injectedFaults);
   }

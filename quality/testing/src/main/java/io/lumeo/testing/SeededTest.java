@@ -7,18 +7,18 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// A test that runs once per seed, with a [java.util.Random] made from it as its parameter.
+/// Marks a test that runs once per seed, with a seeded [java.util.Random] as its parameter.
 ///
-/// The seeds follow from the names of class and method, so that every machine runs the same ones,
-/// and each is in the title of its run. `-Dseed=N` runs the one seed N, `-Dseeds=N` runs N of them.
+/// Seeds are derived from the class and method names, so they are the same on every machine, and
+/// appear in the display names. `-Dseed=N` runs only seed N; `-Dseeds=N` runs N seeds.
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @TestTemplate
 @ExtendWith(SeededTestExtension.class)
 public @interface SeededTest {
-  /// How many seeds are run unless `-Dseeds` says otherwise.
+  /// The number of seeds, unless overridden by `-Dseeds`.
   int seeds() default 20;
 
-  /// How many are run by `./dev check --nightly`, if that is more.
+  /// The number of seeds in `./dev check --nightly`, if greater.
   int nightly() default 0;
 }

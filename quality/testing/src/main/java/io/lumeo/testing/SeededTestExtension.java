@@ -33,7 +33,7 @@ public final class SeededTestExtension implements TestTemplateInvocationContextP
         .mapToObj(Run::new);
   }
 
-  /// The seeds to run: the one that was asked for, or as many as asked for, or `count`.
+  /// Returns the requested seed, the requested number of seeds, or `count` seeds.
   static LongStream seeds(String name, int count, String seed, String seeds) {
     if (!seed.isBlank()) {
       return LongStream.of(Long.parseLong(seed.strip()));

@@ -5,12 +5,11 @@ import java.time.Instant;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/// A clock that stands still until the test moves it, and then runs what was due meanwhile, in the
-/// order of its time, on the thread that moves it.
+/// A manually advanced clock that runs due actions in time order on the advancing thread.
 ///
-/// **Threads.** All methods may be called by many threads at once; one of them at a time moves it.
+/// Thread-safe; only one thread advances the clock at a time.
 public final class SimulatedClock {
-  /// Something to run at a time; those of the same time run in the order they were scheduled.
+  /// A scheduled action. Actions with the same time run in scheduling order.
   public static final class Scheduled implements Comparable<Scheduled> {
     private final long atNanos;
     private final long number;
@@ -23,7 +22,7 @@ public final class SimulatedClock {
       this.action = action;
     }
 
-    /// Keeps it from running, if it has not run yet.
+    /// Cancels the action if it has not run yet.
     public void cancel() {
       cancelled = true;
     }
@@ -41,35 +40,35 @@ public final class SimulatedClock {
   private long nanos;
   private long scheduledCount;
 
-  /// A clock that stands at the start of 2026.
+  /// Creates a clock set to the start of 2026.
   public SimulatedClock() {
     this(Instant.parse("2026-01-01T00:00:00Z"));
   }
 
-  /// A clock that stands at `start`.
+  /// Creates a clock set to `start`.
   public SimulatedClock(Instant start) {
     this.start = start;
   }
 
-  /// Nanoseconds since the clock was made.
+  /// Returns the nanoseconds since the clock was created.
   public synchronized long nanos() {
     return nanos;
   }
 
-  /// The time of day.
+  /// Returns the wall-clock time.
   public Instant now() {
     return start.plusNanos(nanos());
   }
 
-  /// Runs `action` when the clock has been moved by `delay` from now.
+  /// Schedules `action` to run after `delay`.
   public synchronized Scheduled schedule(Duration delay, Runnable action) {
     var scheduled = new Scheduled(nanos + delay.toNanos(), scheduledCount++, action);
     queue.add(scheduled);
     return scheduled;
   }
 
-  /// Moves the clock on, stopping on the way at each action that is due; an action may schedule
-  /// more, which also run if they are due by the end.
+  /// Advances the clock, running each due action at its scheduled time, including actions scheduled
+  /// along the way.
   public void advance(Duration duration) {
     synchronized (advancing) {
       long end = nanos() + duration.toNanos();

@@ -27,7 +27,7 @@ public final class SimulatedEventLoop implements EventLoop {
     this.rate = 0.96 + 0.08 * random.nextDouble();
   }
 
-  /// Nothing of this process runs any more.
+  /// Kills the process, so that none of its tasks run.
   public void kill() {
     dead = true;
     held.clear();
@@ -41,7 +41,7 @@ public final class SimulatedEventLoop implements EventLoop {
     return paused;
   }
 
-  /// As SIGSTOP: what becomes due waits for [#resume].
+  /// Simulates SIGSTOP: due tasks wait for [#resume].
   public void pause() {
     paused = true;
   }
@@ -51,7 +51,7 @@ public final class SimulatedEventLoop implements EventLoop {
     clock.schedule(Duration.ZERO, this::drain);
   }
 
-  /// Moves the time of day of this process.
+  /// Shifts this process's wall clock.
   public void jump(Duration by) {
     clockError = clockError.plus(by);
   }

@@ -32,7 +32,7 @@ public final class SimulatedNetwork {
     this.random = random;
   }
 
-  /// Lets `service` answer at `address` until its loop is killed.
+  /// Serves `service` at `address` until its loop is killed.
   public void listen(String address, SimulatedEventLoop loop, RpcHandler service) {
     listeners.put(address, new Listener(loop, service));
   }
@@ -62,7 +62,8 @@ public final class SimulatedNetwork {
     cuts.clear();
   }
 
-  /// The share of messages that is lost; as many again are late by seconds, and as many come twice.
+  /// Sets the fraction of messages that are lost. Equal fractions are delayed by seconds and
+  /// duplicated.
   public void setFaultRate(double rate) {
     faultRate = rate;
   }

@@ -10,7 +10,7 @@ public final class SimulatedPowerSupply {
   private long cutAt = Long.MAX_VALUE;
   private boolean cut;
 
-  /// A supply that does not fail until it is told to.
+  /// Creates a supply with no scheduled failure.
   public SimulatedPowerSupply() {}
 
   /// Cuts the power at the `operation`-th operation from the start, counted from 1. That operation
@@ -29,20 +29,20 @@ public final class SimulatedPowerSupply {
     cut = true;
   }
 
-  /// How many operations were begun so far.
+  /// Returns the number of operations started so far.
   public synchronized long operations() {
     return operations;
   }
 
-  /// Whether the power is gone.
+  /// Returns whether the power has been cut.
   public synchronized boolean isCut() {
     return cut;
   }
 
   /// Counts an operation.
   ///
-  /// @return whether it is the one during which the power goes away
-  /// @throws PowerCutException if the power was gone before
+  /// @return whether the power is cut during this operation
+  /// @throws PowerCutException if the power was already cut
   synchronized boolean cutDuringNext() throws PowerCutException {
     check();
     operations++;

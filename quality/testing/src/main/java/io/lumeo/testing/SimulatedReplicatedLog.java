@@ -21,13 +21,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A simulated consensus group: one [ReplicatedLog] for each master, over one shared list of
-/// committed commands. It is not Raft, but takes every liberty that Raft may: a deposed leader
-/// believes for a while that it leads, proposals overtake one another, a failed one may be
-/// committed later, followers lag, and a member may be given a snapshot instead of the log.
+/// A simulated consensus group with one [ReplicatedLog] per master over a shared list of committed
+/// commands. It is not Raft but exhibits every behavior that Raft permits: stale leaders, reordered
+/// proposals, failed proposals that commit later, lagging followers and snapshot installation.
 ///
-/// A member dies and pauses with its loop, and is cut off where the network cuts its `address`. Not
-/// thread-safe.
+/// A member dies and pauses with its loop, and is partitioned when the network cuts its `address`.
+/// Not thread-safe.
 public final class SimulatedReplicatedLog {
   private static final Duration TICK = Duration.ofMillis(100);
 
@@ -60,10 +59,10 @@ public final class SimulatedReplicatedLog {
     clock.schedule(Duration.ofMillis(1), this::tick);
   }
 
-  /// Starts a master, or starts it again from what it had saved. One that is no member waits for
+  /// Starts a master, or restarts it from its saved state. A non-member waits for
   /// [ReplicatedLog#reconfigure].
   ///
-  /// @param machine empty
+  /// @param machine an empty state machine
   public ReplicatedLog start(RaftMember member, SimulatedEventLoop loop, StateMachine machine) {
     var started = new Participant(member, loop, machine);
     var before = participants.put(member.node(), started);
@@ -88,17 +87,18 @@ public final class SimulatedReplicatedLog {
     return members;
   }
 
-  /// How many commands are committed.
+  /// Returns the number of committed commands.
   public int size() {
     return committed.size();
   }
 
-  /// How often [ReplicatedLog#confirmLeadership] was called, which costs Raft an entry.
+  /// Returns the number of [ReplicatedLog#confirmLeadership] calls, each of which costs a Raft
+  /// entry.
   public int confirmations() {
     return confirmations;
   }
 
-  /// Loses all that was committed and saved, as when every master's directory is emptied. The
+  /// Discards all committed and saved state, as if every master's directory were emptied. The
   /// masters must be dead.
   public void wipe() {
     truncate(0);
@@ -112,12 +112,13 @@ public final class SimulatedReplicatedLog {
     leader = null;
   }
 
-  /// Holds an election for no reason, as an overloaded machine does.
+  /// Triggers a spurious election, as on an overloaded machine.
   public void depose() {
     elect();
   }
 
-  /// The share of proposals that are late by seconds; as many again fail, and may yet be committed.
+  /// Sets the fraction of proposals delayed by seconds. An equal fraction fails but may still
+  /// commit.
   public void setFaultRate(double rate) {
     faultRate = rate;
   }
@@ -157,8 +158,8 @@ public final class SimulatedReplicatedLog {
     elected.loop.execute(() -> elected.lead(newTerm));
   }
 
-  /// A bare majority learns of the new term, if possible one without the old leader. The others go
-  /// on believing in that.
+  /// A bare majority learns of the new term, excluding the old leader if possible. The others still
+  /// follow the old leader.
   private void voteFor(Participant elected) {
     var voters =
         participants.values().stream()
@@ -190,7 +191,7 @@ public final class SimulatedReplicatedLog {
     return faultRate > 0 && random.nextDouble() < faultRate;
   }
 
-  /// One run of one master.
+  /// One incarnation of a master.
   private final class Participant implements ReplicatedLog {
     final RaftMember member;
     final SimulatedEventLoop loop;
@@ -303,7 +304,7 @@ public final class SimulatedReplicatedLog {
       return result;
     }
 
-    /// What a majority has agreed to reaches the loop later, when another master may lead already.
+    /// Commits reach the loop with a delay, possibly after a leader change.
     void commitWaiting() {
       for (var proposal : waiting) {
         if (proposal.command() != null) {
@@ -331,7 +332,7 @@ public final class SimulatedReplicatedLog {
       }
     }
 
-    /// Hears from the leader, or notices in its own time that there is none.
+    /// Follows the leader, or eventually detects that there is none.
     void follow() {
       if (!runs() || canCommit(this)) {
         if (runs()) {
@@ -348,7 +349,7 @@ public final class SimulatedReplicatedLog {
       knownLeader = hears && leader != null ? leader.member.node() : null;
       fail(abandoned);
       if (equals(leader)) {
-        // What it has sent to others may still be committed at the election.
+        // Proposals already sent to other members may still commit during the election.
         waiting.forEach(proposal -> fail(proposal));
         electionNanos = 0;
         resigned = term;

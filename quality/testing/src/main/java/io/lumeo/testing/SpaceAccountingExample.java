@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 
-/// The worked example of space, step by step, for any running cluster of two datanodes at the real
-/// sizes: a thick volume of 3 GiB in two replicas, a snapshot, and a thick clone.
+/// Runs the space accounting example at full size on any two-datanode cluster: a thick 3 GiB volume
+/// with two replicas, a snapshot and a thick clone.
 public final class SpaceAccountingExample {
   /// For the masters: scans happen only when the example asks for one.
   public static final ClusterTimeouts TIMINGS =
@@ -32,14 +32,15 @@ public final class SpaceAccountingExample {
   private static final long MIB = 1 << 20;
   private static final long GIB = 1 << 30;
 
-  /// A cluster whose datanodes get no command to make extents thin or thick until it is delivered.
+  /// A cluster that withholds provisioning commands from its datanodes until the test delivers
+  /// them.
   public interface Cluster {
     <R extends Record> R call(AdminRequest<R> request) throws IOException;
 
     /// Fills a block at each offset with `value`, and flushes.
     void write(String volume, List<Long> offsets, int value) throws IOException;
 
-    /// The last command that was kept from each datanode.
+    /// Returns the last command withheld from each datanode.
     Map<String, DatanodeRequest.SetProvisioning> withheld();
 
     void deliver(String datanode, DatanodeRequest.SetProvisioning command) throws IOException;
@@ -99,7 +100,7 @@ public final class SpaceAccountingExample {
     assertEquals(secondTable(), extents("volume1"));
   }
 
-  /// Only what is acknowledged is freed, and a clone is charged at once.
+  /// Space is freed only after acknowledgment, and a clone is charged immediately.
   public void inTheStrictProfile() throws IOException {
     create();
     writeEightExtents(1);

@@ -11,12 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A host with more volumes than anybody would make for a test: what LVM and the kernel would say
-/// of it, in the form of LVM 2.03.31. Volumes lie in thin pools of a hundred, ten pools to a group;
-/// every one is active and has an ext4 on it, every third is a snapshot of the one before, every
-/// tenth is mounted.
+/// Generates LVM 2.03.31 and kernel output for a host with very many volumes. There are 100 volumes
+/// per thin pool and 10 pools per volume group. All are active and contain ext4, every third is a
+/// snapshot of its predecessor, and every tenth is mounted.
 ///
-/// Answers are made beforehand and given at once, so that what a reader of them takes is its own.
+/// Output is precomputed, so timings measure only the caller.
 public final class SyntheticLvmHost implements CommandRunner {
   private static final int VOLUMES_OF_POOL = 100;
   private static final int POOLS_OF_GROUP = 10;
@@ -33,7 +32,7 @@ public final class SyntheticLvmHost implements CommandRunner {
   private final String mounts;
   private final String counters;
 
-  /// So many volumes, not counting pools and what is hidden.
+  /// Creates a host with `count` volumes, excluding pools and hidden volumes.
   public SyntheticLvmHost(int count) {
     var pools = IntStream.range(0, (count + VOLUMES_OF_POOL - 1) / VOLUMES_OF_POOL);
     var all = pools.mapToObj(p -> new Pool(p, Math.min(VOLUMES_OF_POOL, count - p * 100))).toList();
@@ -48,12 +47,12 @@ public final class SyntheticLvmHost implements CommandRunner {
     this.counters = lines(all, Pool::counters);
   }
 
-  /// What `lvm fullreport` says.
+  /// Returns the output of `lvm fullreport`.
   public String report() {
     return report;
   }
 
-  /// The devices of the volumes, as their users name them.
+  /// Returns the user-visible device paths of the volumes.
   public List<String> paths() {
     return paths;
   }
@@ -103,7 +102,7 @@ public final class SyntheticLvmHost implements CommandRunner {
     return new CommandResult(0, stdout, "", Duration.ZERO, false);
   }
 
-  /// Of a blkid that is new enough to say how far a file system reaches.
+  /// Returns the output of a blkid version that reports file system sizes.
   private static String blkid(List<String> arguments) {
     return arguments.stream()
         .filter(argument -> argument.startsWith("/dev/"))
@@ -113,7 +112,7 @@ public final class SyntheticLvmHost implements CommandRunner {
         .collect(Collectors.joining());
   }
 
-  /// Of `dumpe2fs`, run by `find` on one after the other.
+  /// Returns the output of `dumpe2fs`, run by `find` on each device.
   private static String spans(List<String> arguments) {
     return arguments.stream()
         .filter(argument -> argument.startsWith("/dev/"))
@@ -189,7 +188,7 @@ public final class SyntheticLvmHost implements CommandRunner {
         "pv_tags=");
   }
 
-  /// A row of JSON of `name=value` pairs.
+  /// Builds a JSON row from `name=value` pairs.
   private static String row(String... fields) {
     return Stream.of(fields)
         .map(field -> "\"" + field.replaceFirst("=", "\":\"") + "\"")
@@ -255,7 +254,7 @@ public final class SyntheticLvmHost implements CommandRunner {
           "origin_uuid=" + (snapshot ? uuid(group(), index, i - 1) : ""));
     }
 
-    /// What is the same of all, with what is not.
+    /// Combines the common fields with volume-specific ones.
     private String row(int i, String... own) {
       var fields = new ArrayList<>(List.of(own));
       fields.addAll(
@@ -353,7 +352,7 @@ public final class SyntheticLvmHost implements CommandRunner {
       return "/dev/vg%d/%s".formatted(group(), name(i));
     }
 
-    /// What `dmsetup info` says of numbers.
+    /// Returns the device numbers as `dmsetup info` prints them.
     private String numbers() {
       return IntStream.rangeClosed(0, count)
           .mapToObj(i ->

@@ -5,14 +5,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// The timeout for whatever a test waits for. It is there to end a hang, so it is far longer than
-/// any load makes a wait. JUnit finds this extension by itself; it makes the timeout Awaitility's
-/// default.
+/// Timeouts for all waits in tests. They exist only to end hangs, so they far exceed any delay
+/// caused by load. JUnit auto-detects this extension, which sets Awaitility's default timeout.
 public final class TestTimeouts implements BeforeAllCallback {
-  /// What has not happened after this long never will.
+  /// The time after which a wait is considered hung.
   public static final Duration HANG = Duration.ofMinutes(5);
 
-  /// The same for what takes minutes by itself: a build, a page of commands, a browser's session.
+  /// The timeout for jobs that normally take minutes: builds, documentation pages and browser
+  /// sessions.
   public static final Duration LONG_JOB = Duration.ofMinutes(30);
 
   /// For JUnit.

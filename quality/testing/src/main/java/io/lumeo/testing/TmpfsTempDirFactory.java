@@ -7,13 +7,12 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/// Temporary directories on the memory file system where there is one, for tests that make much
-/// durable: a disk takes milliseconds for each time. A module whose tests are all of that sort says
-/// so in its POM (`tempdir.factory`).
+/// Creates temporary directories on tmpfs, if available, for tests that sync often; each disk sync
+/// takes milliseconds. A module can make it the default with `tempdir.factory` in its POM.
 public final class TmpfsTempDirFactory implements TempDirFactory {
   private static final Path SHARED_MEMORY = Path.of("/dev/shm");
 
-  /// Made by JUnit.
+  /// Called by JUnit.
   public TmpfsTempDirFactory() {}
 
   @Override

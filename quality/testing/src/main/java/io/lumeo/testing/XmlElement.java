@@ -9,14 +9,14 @@ import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 
-/// One element of an XML document that a tool printed, such as `thin_dump`: its name and its
-/// attributes. What is between elements does not matter there.
+/// The name and attributes of an element in the XML output of a tool such as `thin_dump`. Text
+/// content is ignored.
 public record XmlElement(String name, Map<String, String> attributes) {
   public XmlElement {
     attributes = Map.copyOf(attributes);
   }
 
-  /// All elements in the order in which they begin. Fails the test if it is not XML.
+  /// Returns all elements in document order. Fails the test on invalid XML.
   public static List<XmlElement> read(String xml) {
     var elements = new ArrayList<XmlElement>();
     try {

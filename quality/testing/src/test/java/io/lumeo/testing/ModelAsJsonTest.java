@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Everything that a storage system takes or returns can be journalled and sent over HTTP.
+/// Verifies that all arguments and results of a storage system can be serialized for the journal
+/// and HTTP.
 class ModelAsJsonTest {
   @ParameterizedTest
   @ValueSource(

@@ -34,7 +34,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the commands about hosts as the shell would, on a simulated host.
+/// Runs CLI commands against a simulated host.
 public final class HostFixture {
   public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -42,20 +42,20 @@ public final class HostFixture {
   private final CommandRunner host;
   private final Random random = new Random(42);
 
-  /// How commands were asked for: `local`, `sudo`, or the destination.
+  /// The requested connections: `local`, `sudo`, or an SSH destination.
   public final List<String> connections = new ArrayList<>();
 
   public final Map<String, String> environment = new TreeMap<>();
 
-  /// Other hosts than the one, by their destination.
+  /// Additional hosts, by SSH destination.
   private final Map<String, CommandRunner> others = new TreeMap<>();
 
-  /// Whether somebody has asked the process to end.
+  /// Whether a stop was requested.
   public boolean stopped;
 
   public Instant now = NOW;
 
-  /// The systems of other kinds that the host is set up for.
+  /// The non-LVM systems discovered on the host.
   public final List<HostSettings> found = new ArrayList<>();
 
   public boolean hasLvm = true;
@@ -65,7 +65,7 @@ public final class HostFixture {
     this.host = host;
   }
 
-  /// How a command ended.
+  /// The exit code and output of a command.
   public record Outcome(int exitCode, String out, String err) {}
 
   public ProcessEnvironment surroundings() {
@@ -100,7 +100,7 @@ public final class HostFixture {
         random);
   }
 
-  /// The time that the test says. Waiting lets it pass.
+  /// Returns a test-controlled clock. Waiting advances it.
   private TimeSource time() {
     return new TimeSource() {
       @Override
@@ -143,12 +143,12 @@ public final class HostFixture {
     };
   }
 
-  /// Lets ssh reach another host.
+  /// Adds a host that is reachable over SSH.
   public void addHost(String destination, CommandRunner other) {
     others.put(destination, other);
   }
 
-  /// Puts a host that never answers, `silent`, before those of the configuration.
+  /// Prepends an unresponsive host, `silent`, to the configured hosts.
   public void addSilentHost() throws IOException {
     others.put(
         "nowhere",
@@ -162,12 +162,12 @@ public final class HostFixture {
             .replace("hosts:\n", "hosts:\n  - {name: silent, kind: lvm, ssh: nowhere}\n"));
   }
 
-  /// Runs a command with nobody to ask.
+  /// Runs a command non-interactively.
   public Outcome run(String... words) {
     return answering(null, words);
   }
 
-  /// Runs a command with a person at the terminal who gives this answer.
+  /// Runs a command interactively and enters `answer` at the prompt.
   public Outcome answering(@Nullable String answer, String... typed) {
     var words = LumeoCommand.expandArguments(typed);
     var out = new StringWriter();
@@ -193,7 +193,7 @@ public final class HostFixture {
     return new Outcome(exitCode, out.toString(), err.toString());
   }
 
-  /// Runs a line of words that must succeed in silence.
+  /// Runs a command line that must succeed without error output.
   public String ok(String line) {
     var outcome = run(line.split(" ", -1));
     assertThat(outcome.err()).as(line).isEmpty();
@@ -205,7 +205,7 @@ public final class HostFixture {
     return List.of(line.split(" ", -1)).contains("--dry-run");
   }
 
-  /// Runs a line of words that must fail with this code and this in its one line.
+  /// Runs a command line that must fail with `exitCode` and a one-line error containing `message`.
   public void fails(int exitCode, String message, String line) {
     var outcome = run(line.split(" ", -1));
     assertThat(outcome.err()).as(line).startsWith("lumeo: ").contains(message);
@@ -213,18 +213,18 @@ public final class HostFixture {
     assertThat(outcome.exitCode()).as(line).isEqualTo(exitCode);
   }
 
-  /// Runs a line of words and reads the JSON that it prints.
+  /// Runs a command line and parses its JSON output.
   public @Nullable Object json(String line) throws IOException {
     return CommandLineFixture.content(ok(line + " --output json"));
   }
 
-  /// Runs a line of words and reads the fields that it prints.
+  /// Runs a command line and returns the fields of its output.
   @SuppressWarnings("unchecked")
   public Map<String, Object> fields(String line) throws IOException {
     return (Map<String, Object>) Objects.requireNonNull(json(line));
   }
 
-  /// The LVM commands of a plan that a command prints, but for the backup.
+  /// Returns the LVM commands of the printed plan, excluding the backup.
   public List<String> planned(String line) throws IOException {
     var plan = fields(line + " --dry-run");
     var commands = new ArrayList<String>();
@@ -245,7 +245,7 @@ public final class HostFixture {
         .toList();
   }
 
-  /// A host with one of each kind.
+  /// Creates a host with one object of each kind.
   public static SimulatedHost example() {
     var host = new SimulatedHost().withBlankDevice("/dev/sdc");
     host.thick("data", 50).with("ext4", "/srv");

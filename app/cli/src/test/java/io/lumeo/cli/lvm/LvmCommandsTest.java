@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What each command about a host asks of its LVM, to the letter, and how it tells what came of it.
+/// Tests the exact LVM commands that each host command runs, and its output.
 class LvmCommandsTest {
   @TempDir Path directory;
 
@@ -183,7 +183,7 @@ class LvmCommandsTest {
         .ok("lvm volume deactivate vg/mail --wait 1m");
   }
 
-  /// Somebody opens it while the question stands there.
+  /// Another process opens the volume while the prompt is displayed.
   @Test
   void whoWaitsIsAskedOnce() throws IOException {
     var old = host.named("old");
@@ -201,7 +201,7 @@ class LvmCommandsTest {
     assertThat(removed.exitCode()).isZero();
   }
 
-  /// The commands, on a host to which something happens whenever all of it is looked at.
+  /// Returns a fixture that invokes the callback on every full scan of the host.
   private HostFixture lookingAt(IntConsumer happens) {
     var looks = new AtomicInteger();
     return new HostFixture(
@@ -414,7 +414,7 @@ class LvmCommandsTest {
     assertThat(host.shape()).doesNotContain("lumeo.trash");
   }
 
-  /// Lets the process die right before that command.
+  /// Simulates a crash just before the given command.
   private void breakBefore(String word, String line) {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains(word)) {
@@ -429,7 +429,7 @@ class LvmCommandsTest {
     host.beforeEachChange(arguments -> {});
   }
 
-  /// An agent that changes the group after each of the first reports that a command asks for.
+  /// Simulates an agent that modifies the volume group after each of the first `changes` reports.
   private CommandRunner besideAnAgent(int changes) {
     var left = new AtomicInteger(changes);
     return new CommandRunner() {
@@ -483,7 +483,7 @@ class LvmCommandsTest {
     assertThat(structured.err()).isEmpty();
   }
 
-  /// A host that has only this to say to those who are not root.
+  /// A host that rejects non-root users with the given error.
   private record Closed(String complaint) implements CommandRunner {
     @Override
     public String host() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo audit …` on the record that an agent has left.
+/// Tests `lumeo audit …` on an audit log written by an agent.
 class AuditCommandsTest {
   @TempDir Path directory;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A cluster's directory is not taken for one that lacks a pool. A fake system stands for the
+/// Verifies that a cluster directory is not mistaken for a directory without a pool. Uses a fake
 /// cluster.
 class ClusterAdminDirectoryTest {
   @TempDir Path directory;

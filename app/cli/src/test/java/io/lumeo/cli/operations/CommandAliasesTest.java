@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a newcomer types first does what was meant, or names the command that does.
+/// Verifies that commands a new user is likely to guess either work or suggest the right command.
 class CommandAliasesTest {
   @TempDir Path directory;
   private HostFixture lumeo;
@@ -18,7 +18,7 @@ class CommandAliasesTest {
   @BeforeEach
   void standInAnEmptyDirectory() {
     lumeo = new HostFixture(directory, HostFixture.example());
-    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    lumeo.now = Instant.now(); // snapshot timestamps come from the system clock
     lumeo.hasLvm = false;
     lumeo.environment.put("PWD", directory.toString());
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo config …`, without an agent and beside one.
+/// Tests `lumeo config …` with and without a running agent.
 class ConfigurationCommandsTest {
   @TempDir Path directory;
 

@@ -31,7 +31,7 @@ class DiscoveredSystemTest {
   private final SimulatedHost host = new SimulatedHost();
   private HostFixture lumeo;
 
-  /// Registered in `META-INF/services`. Its outline does not say what volumes hold.
+  /// Registered in `META-INF/services`. Its basic inventory omits volume usage.
   public static final class RackDriver implements StorageDriver {
     @Override
     public String kind() {

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What an administrator is told of the future: a pool of 800 MiB that has grown by 10 MiB a day
-/// for 40 days, to 400 MiB.
+/// Tests forecast output for an 800 MiB pool that has grown by 10 MiB a day for 40 days, to 400
+/// MiB.
 class ForecastCommandTest {
   private static final int MIB = 1 << 20;
 
@@ -146,7 +146,7 @@ class ForecastCommandTest {
     lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x --what-if volume=1G");
   }
 
-  /// 400 MiB and 10 more each day, in a pool of 800.
+  /// 400 of 800 MiB are used, growing by 10 MiB a day.
   @Test
   void whatHasToBeBoughtIsSaidForSoManyMonths() throws IOException {
     assertThat(lumeo.ok("forecast --months 6"))
@@ -163,7 +163,7 @@ class ForecastCommandTest {
     return (Long) ((Map<?, ?>) ((List<?>) lumeo.json(line)).getFirst()).get("neededBytes");
   }
 
-  /// Its writes grow by 30 a second every day, and 1,000 are possible.
+  /// The write rate grows by 30 IOPS a day, and the limit is 1,000 IOPS.
   @Test
   void theLoadOfAVolumeIsComparedWithWhatItsKindCouldDo() throws IOException {
     lumeo.fails(3, "run 'lumeo tune layout' once on the host", "forecast --load");

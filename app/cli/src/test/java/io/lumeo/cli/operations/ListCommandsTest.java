@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo volume list` and its siblings in a directory with a pool, on a host with LVM and a
-/// configuration that names a second pool and a host that does not answer.
+/// Tests the list commands with a local pool, local LVM, a second configured pool and an
+/// unreachable host.
 class ListCommandsTest {
   @TempDir Path directory;
   private HostFixture lumeo;
@@ -86,7 +86,7 @@ class ListCommandsTest {
     assertThat(partly.out()).isEqualTo(list);
     assertThat(partly.err()).startsWith("lumeo: skipping silent: ").hasLineCount(1);
     lumeo.fails(9, "does not answer", "volume list silent:");
-    lumeo.fails(9, "does not answer", "trash list"); // or it would say that all trash is empty
+    lumeo.fails(9, "does not answer", "trash list"); // otherwise it would report the whole trash as empty
   }
 
   @Test
@@ -139,7 +139,7 @@ class ListCommandsTest {
 
   @Test
   void mountAndUmountTakeTheAddressesOfTheList() {
-    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    lumeo.now = Instant.now(); // snapshot timestamps come from the system clock
 
     var images = directory.resolve("images");
     lumeo.fails(15, "no server is running for " + images, "volume mount images:base " + directory);

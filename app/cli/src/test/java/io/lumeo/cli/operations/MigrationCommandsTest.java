@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo migration`, between own pools and on a simulated LVM host.
+/// Tests `lumeo migration` between native pools and on a simulated LVM host.
 class MigrationCommandsTest {
   private static final int MIB = 1 << 20;
 
@@ -40,7 +40,7 @@ class MigrationCommandsTest {
   @BeforeEach
   void configure() throws IOException {
     lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
-    lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
+    lumeo.now = Instant.now(); // snapshot timestamps come from the system clock
     var format =
         new ThinVolumeManager.FormatOptions(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     for (var pool : List.of("old", "new")) {
@@ -65,7 +65,7 @@ class MigrationCommandsTest {
             .formatted(directory));
   }
 
-  /// The simulated volumes hold nothing.
+  /// The simulated volumes contain no data.
   private CommandResult answer(HostCommand command)
       throws HostCommandException, InterruptedException {
     if (command.program().equals("/bin/stop")) {
@@ -84,7 +84,7 @@ class MigrationCommandsTest {
     return ScriptedCommandRunner.success("");
   }
 
-  /// Returns the output of a command that says its steps on standard error.
+  /// Returns the output of a command that reports its steps on standard error.
   private String stepwise(String line) {
     var result = lumeo.run(line.split(" "));
     assertThat(result.exitCode()).as(result.err()).isZero();

@@ -56,7 +56,7 @@ class NativePoolOperationsTest {
               programs.add(command.arguments());
               return ScriptedCommandRunner.success("");
             }));
-    // The pool writes down by the machine's clock when a snapshot was made.
+    // Snapshot timestamps come from the system clock.
     lumeo.now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     pool = Files.createDirectory(directory.resolve("images"));
     var format =
@@ -134,7 +134,7 @@ class NativePoolOperationsTest {
     return (Long) data.get("sizeBytes");
   }
 
-  /// No server has it open, and what commands do is written down all the same.
+  /// Commands are audited even when the pool is offline.
   @Test
   void whatIsDoneByHandIsInTheRecord() throws IOException {
     lumeo.ok("volume resize web 128M --dir " + pool);
@@ -222,7 +222,7 @@ class NativePoolOperationsTest {
     assertThat(lumeo.ok("audit verify")).doesNotContain("outcome");
   }
 
-  /// By the name that 'lumeo snapshot list' has for it.
+  /// Uses the name that 'lumeo snapshot list' prints.
   @Test
   void aHeldSnapshotIsDeletedOnlyOnceItIsReleased() throws IOException {
     lumeo.ok("snapshot create web monday --dir " + pool);

@@ -5,7 +5,7 @@ import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the operations command tests with the state in PostgreSQL.
 @Nightly
 class OperationsCommandsInPostgresIT extends OperationsCommandsTest {
   private final String address = PostgresServer.shared().newDatabase();

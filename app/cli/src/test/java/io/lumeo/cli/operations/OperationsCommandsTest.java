@@ -42,8 +42,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What the agent does by itself, done by hand: policies, retention, growth, trims, snapshots. What
-/// is decided is the agent's; here it is whether it is asked for, told and recorded.
+/// Tests the commands that run agent jobs manually: policies, retention, auto-extend, trims and
+/// snapshots. Covers invocation, output and auditing; the decisions belong to the agent.
 class OperationsCommandsTest {
   @TempDir Path directory;
 
@@ -107,7 +107,7 @@ class OperationsCommandsTest {
     lumeo.environment.put("STATE", PostgresServer.PASSWORD);
   }
 
-  /// What the configuration says of a database.
+  /// Returns the database section of the configuration.
   String database() {
     return "";
   }
@@ -161,7 +161,7 @@ class OperationsCommandsTest {
     var runs = (List<?>) lumeo.json("policy next homes --count 3");
     assertThat(runs).hasSize(3);
     var second = (Map<?, ?>) runs.getFirst();
-    // 02:15 does not come on this night: it runs at the first instant after the gap.
+    // 02:15 does not exist on this night, so the policy runs at the first instant after the gap.
     assertThat(second.get("scheduled")).isEqualTo("2026-03-29T01:00:00Z");
     assertThat(lumeo.ok("policy next")).contains("2026-03-29 03:00 Europe/Berlin");
   }
@@ -220,7 +220,7 @@ class OperationsCommandsTest {
         .doesNotContain("s3cret");
   }
 
-  /// An agent has the state and the record open all the while, as one does that runs.
+  /// Keeps the state database and the audit log open, as a running agent does.
   @Test
   void besideAnAgentWhatIsDoneByHandIsInItsRecord() throws IOException {
     Files.createDirectories(directory.resolve("state"));
@@ -270,7 +270,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("audit verify")).contains("are intact");
   }
 
-  /// As what policies make does, once an agent has begun with the state.
+  /// Manual snapshots are tagged like policy snapshots once an agent has initialized the state.
   @Test
   void whatIsMadeByHandNamesItsInstallation() throws Exception {
     var around = lumeo.surroundings();
@@ -289,7 +289,7 @@ class OperationsCommandsTest {
         .contains("lumeo.installation=");
   }
 
-  /// The growth rule lets the pool have all of the group, which is 7.8 GiB.
+  /// The auto-extend rule allows the pool to use the whole 7.8 GiB volume group.
   @Test
   void aPoolThatPromisesTooMuchIsToldOfOrLeftAlone() throws IOException {
     assertThat(lumeo.ok("volume create vg/pool/small 100M")).doesNotContain("warning");
@@ -396,7 +396,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("policy run homes --dry-run")).containsPattern("here +vg/home +dry-run +");
   }
 
-  /// As if the pool had been filling by 20 MiB a minute, which leaves it 20 minutes.
+  /// Records a fill rate of 20 MiB a minute, which fills the pool in 20 minutes.
   private void measureABurst() throws IOException {
     var pools = (List<?>) lumeo.fields("host show").get("pools");
     var uuid =
@@ -557,7 +557,8 @@ class OperationsCommandsTest {
     lumeo.fails(15, "does not answer", "doctor");
   }
 
-  /// Had LVM extend the pool too, as one without a rule is told to, Lumeo would not any more.
+  /// Pools without a rule are advised to use LVM's auto-extend. Here that would disable Lumeo's
+  /// own.
   @Test
   void theDoctorKnowsWhatLumeoExtends() throws IOException {
     host.thin("much", "pool", 4000);
@@ -584,7 +585,7 @@ class OperationsCommandsTest {
   @Test
   void whatNeedsMeasurementsSaysSo() throws IOException {
     expectNothingMeasured();
-    // Now there is a state file, and nobody has measured all the same.
+    // The state file now exists, but still has no samples.
     lumeo.ok("config apply");
     expectNothingMeasured();
     assertThat(lumeo.ok("policy list")).contains("homes");

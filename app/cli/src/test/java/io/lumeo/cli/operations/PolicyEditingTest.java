@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// "Snapshot this hourly, keep 24; and pause, change, remove that", as it is typed.
+/// Tests the commands that create, pause, modify and remove a policy.
 class PolicyEditingTest {
   @TempDir Path directory;
 

@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A driver that production code has never heard of is found as a service provider.
+/// Verifies that a third-party driver is discovered as a service provider.
 class ProvidedDriverTest {
   @TempDir Path directory;
 

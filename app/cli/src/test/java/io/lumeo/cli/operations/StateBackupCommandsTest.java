@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo state …`: what was backed up is there again, and what it replaces is not lost.
+/// Tests `lumeo state …`: a restore recovers the backup and preserves the state that it replaces.
 class StateBackupCommandsTest {
   @TempDir Path directory;
 
@@ -50,7 +50,7 @@ class StateBackupCommandsTest {
         directory.resolve("conf.d/hosts.yaml"), "hosts:\n  - name: here\n    kind: lvm\n");
   }
 
-  /// What the configuration says of a database.
+  /// Returns the database section of the configuration.
   String database() {
     return "";
   }
@@ -138,7 +138,7 @@ class StateBackupCommandsTest {
     assertThat(reasons()).containsExactly("before");
   }
 
-  /// The way from a file to PostgreSQL is a line; the way back, and any other, is this.
+  /// Moving from a file to PostgreSQL takes one setting. Every other move uses backup and restore.
   @Test
   void aBackupIsRestoredToWhereTheConfigurationOfNowSays() throws IOException {
     note("before");

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.testing.rig.PostgresServer;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the state command tests with the state in PostgreSQL.
 class StateCommandsInPostgresIT extends StateBackupCommandsTest {
   private final String address = PostgresServer.shared().newDatabase();
 

@@ -95,7 +95,7 @@ class SystemLocatorTest {
   @Test
   void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory()
       throws StorageSystemException, IOException {
-    Files.delete(pool.resolve("state")); // the command that made the volume has left it empty
+    Files.delete(pool.resolve("state")); // left empty by the command that created the volume
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());
     assertThat(names.address(names.volume("photos"))).hasToString(pool + ":photos");

@@ -47,7 +47,7 @@ class UnconfiguredWorkflowsTest {
   @BeforeEach
   void standInTheDirectoryOfAPool() throws IOException {
     lumeo = new HostFixture(directory, ScriptedCommandRunner.answering(this::answer));
-    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    lumeo.now = Instant.now(); // snapshot timestamps come from the system clock
     pool = Files.createDirectory(directory.resolve("demo"));
     var format =
         new ThinVolumeManager.FormatOptions(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
@@ -59,7 +59,7 @@ class UnconfiguredWorkflowsTest {
     lumeo.ok("snapshot create photos monday --dir " + pool);
   }
 
-  /// Each file system has a file `note`, and every directory to copy to is there and empty.
+  /// Each file system contains a file `note`, and every target directory exists and is empty.
   private CommandResult answer(HostCommand command)
       throws HostCommandException, InterruptedException {
     var line = String.join(" ", command.arguments());
@@ -101,7 +101,7 @@ class UnconfiguredWorkflowsTest {
     }
   }
 
-  /// Runs the first printed command that has this in it.
+  /// Runs the first printed command that contains `part`.
   private String paste(String output, String part) {
     var line =
         output.lines().filter(it -> it.startsWith("  lumeo ") && it.contains(part)).findFirst();
@@ -224,8 +224,7 @@ class UnconfiguredWorkflowsTest {
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool")).contains("already");
   }
 
-  /// A host on which the device that a copy is written through is a file, for the real `dd` and
-  /// `sha256sum`.
+  /// Replaces the target device with a file, so that the real `dd` and `sha256sum` can run.
   private static CommandResult onFile(Path device, HostCommand command, SimulatedHost host)
       throws HostCommandException, InterruptedException {
     var line = String.join(" ", command.arguments());

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Opens the client's inner parts to the tests that run them against a real server.
+/// Exposes client internals to tests that use a real server.
 public final class ClientTestAccess {
   private ClientTestAccess() {}
 

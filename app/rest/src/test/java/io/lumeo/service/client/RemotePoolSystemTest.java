@@ -76,7 +76,7 @@ class RemotePoolSystemTest {
     listening.close();
   }
 
-  /// A client of a server that does what the script says.
+  /// Returns a client connected to a scripted server.
   private RemotePoolSystem client(Script script) throws IOException {
     return client(script, Duration.ofMinutes(1));
   }
@@ -141,7 +141,7 @@ class RemotePoolSystemTest {
     }
   }
 
-  /// Reads a request, after the challenge that may come before it is answered.
+  /// Reads a request, first responding to the authentication challenge if there is one.
   private String request(Socket asked) throws IOException {
     var in =
         new BufferedReader(

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/// The patterns in the configurations for Loki and Logstash take apart what a node really logs.
+/// Verifies that the Loki and Logstash patterns parse real node logs.
 @Isolated("it takes the log of the process")
 class LogShippersTest {
   private static final Instant TIME = Instant.parse("2026-03-01T14:05:06.789Z");

@@ -274,7 +274,8 @@ class ChangeServiceTest {
     assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
   }
 
-  /// The system, in which somebody changes the group right before the first `times` plans apply.
+  /// Returns a system whose volume group changes just before each of the first `times` plans is
+  /// applied.
   private StorageSystem moving(int times) {
     var left = new int[] {times};
     return (StorageSystem)
@@ -326,7 +327,7 @@ class ChangeServiceTest {
     assertThat(place.recorder().open("host")).isEmpty();
   }
 
-  /// The system, with a mishap each time it applies a plan.
+  /// Returns a system that injects a fault whenever it applies a plan.
   private StorageSystem failingToApply(InjectedFault mishap) {
     return (StorageSystem)
         Proxy.newProxyInstance(
@@ -437,7 +438,7 @@ class ChangeServiceTest {
     assertThat(place.isIntact()).isTrue();
   }
 
-  /// Somebody changes something by hand beside the agent: that is theirs to end while they live.
+  /// The agent leaves a manual change alone while the process that started it is alive.
   @Test
   void whatAnotherProcessHasOpenIsLeftToItUntilItHasEnded() throws Exception {
     var plan = system.plan(snapshot("one"));
@@ -447,7 +448,7 @@ class ChangeServiceTest {
     assertThat(settle()).isTrue();
     assertThat(place.recorder().open("host")).hasSize(1);
 
-    // A later process has the same number.
+    // A later process reuses the PID.
     holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
     assertThat(recovery(system).isNeeded()).isTrue();
     assertThat(settle()).isTrue();
@@ -456,7 +457,7 @@ class ChangeServiceTest {
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
   }
 
-  /// Two that ask on either side of a clock being set must be told the same.
+  /// A process identity must not change when the clock is set.
   @Test
   void aProcessIsKnownByTheKernelsTicksAndNotByTheTimeOfDay() throws Exception {
     var stat = Files.readString(Path.of("/proc/self/stat"));
@@ -466,7 +467,7 @@ class ChangeServiceTest {
     assertThat(ProcessIdentity.of(Long.MAX_VALUE).startTicks()).isZero();
   }
 
-  /// The look shows it as begun, and by the time that is answered it has ended.
+  /// The scan reports the plan as unfinished, but the plan completes before the scan returns.
   @Test
   void aPlanThatEndsWhileTheHostIsLookedAtIsNotAbandoned() throws Exception {
 

@@ -70,7 +70,7 @@ class UnreliableHostTest {
           maximum: 40GiB
       """;
 
-  /// One host and the agents that look after it one after the other.
+  /// One host and the successive agents that manage it.
   private static final class Simulation implements AutoCloseable {
     private final Path directory;
     private final AgentFixture place;
@@ -112,7 +112,7 @@ class UnreliableHostTest {
       growth = new AutoExtendRun(place.on(host));
     }
 
-    /// What the loops of an agent do, in a row. A crash is a restart.
+    /// Runs one round of each agent loop in sequence, restarting after a crash.
     void round() throws IOException, InterruptedException {
       try {
         if (isInDoubt) {
@@ -125,7 +125,7 @@ class UnreliableHostTest {
         growth.run(inventory);
         protection.round(policies);
       } catch (StorageSystemException | IllegalStateException failed) {
-        // As a loop does: the next round comes all the same. Whether it was settled is not known.
+        // Continue with the next round, as the agent does. The outcome of recovery is unknown.
         isInDoubt = true;
       } catch (InMemoryStorageSystem.Crash crash) {
         place.restart();
@@ -190,7 +190,7 @@ class UnreliableHostTest {
     }
   }
 
-  /// Every change that the system made has a line before it, and after it at the end.
+  /// Every applied change has an intent record and, eventually, a result record.
   private static void checkRecord(Simulation story) throws IOException {
     var records = story.place.records();
     var begun = hashes(records, true);
@@ -225,7 +225,7 @@ class UnreliableHostTest {
     return story.system.inventory().volume("vg0/" + name).orElseThrow();
   }
 
-  /// While it is larger than its file system, somebody has been told or will be at the next round.
+  /// A volume larger than its file system must be reported by the next round.
   private static void checkHalfGrown(Simulation story) {
     var raw =
         story.system.contents().volumes().stream()
@@ -240,7 +240,7 @@ class UnreliableHostTest {
     }
   }
 
-  /// No run was made twice, groups are whole, and the policy goes on.
+  /// No run is duplicated, snapshot groups are complete, and the policy keeps running.
   private static void checkSnapshots(Simulation story) throws StorageSystemException {
     var made = createdAndNotRolledBack(story.system.applied());
     var hourly = RecurringTask.snapshot("hourly");
@@ -255,9 +255,8 @@ class UnreliableHostTest {
     assertThat(story.place.runs().last(hourly, "host").orElseThrow().succeeded()).isTrue();
   }
 
-  /// The names of the snapshots that were made. One is made again only after it was taken back,
-  /// because its group was not complete: it is then deleted at once, whereas retention uses the
-  /// trash.
+  /// Returns the names of the created snapshots. A snapshot is recreated only after its incomplete
+  /// group was rolled back. Rollback deletes immediately, whereas retention uses the trash.
   private static Set<String> createdAndNotRolledBack(List<Plan> applied) {
     var made = new HashSet<String>();
     for (var plan : applied) {

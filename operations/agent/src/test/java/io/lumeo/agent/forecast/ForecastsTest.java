@@ -82,7 +82,8 @@ class ForecastsTest {
         .toList();
   }
 
-  /// A month in which the pool of `db1` grew by a GiB a day, up to what `host` says now.
+  /// Records a month in which the pool of `db1` grew by 1 GiB a day, up to the current usage of
+  /// `host`.
   private void month(HostFixture host, double leapGib, int leapDay) {
     var polls = new ArrayList<MetricsPoll>();
     for (var hour = 0; hour <= 30 * 24; hour++) {
@@ -172,7 +173,7 @@ class ForecastsTest {
     assertThat(round.forecast("db1").orElseThrow().at()).isAfter(NOW.plusSeconds(3600));
   }
 
-  /// LVM's own extension counts only while it is watched.
+  /// LVM auto-extend counts only while the pool is monitored.
   @Test
   void aPoolThatExtendsItselfReachesWhatTheGroupHas() {
     var host = HostFixture.host("db1");
@@ -191,7 +192,7 @@ class ForecastsTest {
     month(host, 15, 20);
     audit.add(
         record(NOW.minus(Duration.ofDays(10)), "volume.rollback", AuditResult.DONE, "data-uuid"));
-    // However many snapshots were taken since.
+    // The number of later snapshots must not matter.
     audit.addAll(
         Collections.nCopies(20_000, record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid")));
     monitors.onPoll(host.seen(NOW));
@@ -213,8 +214,8 @@ class ForecastsTest {
             });
   }
 
-  /// Another retention is another future of the pools that hold its snapshots. Another title is
-  /// not.
+  /// A retention change affects the forecasts of the pools that hold the snapshots. A title change
+  /// does not.
   @Test
   void otherRulesAreAnotherFutureOfThePoolsThatTheyFill() throws StateException {
     var host = HostFixture.host("db1").with(HostFixture.thin("data"));
@@ -302,7 +303,7 @@ class ForecastsTest {
         .containsExactly(UsageEvent.Kind.TRIM, UsageEvent.Kind.RESTORE);
   }
 
-  /// A burst that no forecast sees: half of the pool is free, and full within the hour.
+  /// The forecast misses this burst: the pool is half empty but will be full within an hour.
   @Test
   void aBurstIsForeseenByItsRate() {
     var host = HostFixture.host("db1");

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A volume moves with all that was written to it, whatever happens on the way.
+/// Verifies that a migration preserves all writes despite failures at any step.
 class VolumeMigrationTest {
   private static final long MIB = 1L << 20;
   private static final String POLICY =
@@ -70,7 +70,7 @@ class VolumeMigrationTest {
   private int stops;
   private boolean isLastLookTaken;
 
-  /// What happens before a change of either system, once so many have passed.
+  /// An event injected before a change to either system, after a given number of changes.
   private Event event = () -> {};
 
   private int untilEvent = -1;
@@ -165,7 +165,7 @@ class VolumeMigrationTest {
         migration(),
         place.on(AgentFixture.host(eventful(near), commands)),
         AgentFixture.host(eventful(far)),
-        new ChangeService(place.time), // its many audit lines would be most of the test's time
+        new ChangeService(place.time), // its audit records would dominate the test's run time
         ChangeAuthor.manual("uid:0", "anna", "local"));
   }
 
@@ -186,9 +186,9 @@ class VolumeMigrationTest {
     assertThat(near.contents().volume(home).orElseThrow().active()).isFalse();
   }
 
-  /// Finishes a new migration with an event before one of its changes.
+  /// Finishes a new migration, injecting an event before the given change.
   ///
-  /// @return empty if there are not so many changes
+  /// @return empty if there are fewer changes
   private Optional<Optional<Throwable>> finishWith(int change, Event happening) {
     newSystems();
     event = happening;
@@ -232,7 +232,7 @@ class VolumeMigrationTest {
         .contains(AuditResult.FAILED);
   }
 
-  /// The writer waits for all of it, and on Ceph each is several processes.
+  /// The writer is paused for all of these calls, and on Ceph each starts several processes.
   @Test
   void aFinishAsksLittleOfEitherSystem() throws Exception {
     var _ = run().catchUp(ProgressMonitor.none());
@@ -344,7 +344,7 @@ class VolumeMigrationTest {
     }
   }
 
-  /// The writer is one that the system does not report.
+  /// The system does not report this writer.
   @Test
   void aWriteAtAnyMomentArrivesOrIsReported() throws Exception {
     int arrived = 0;
@@ -382,7 +382,7 @@ class VolumeMigrationTest {
     assertThat(List.of(arrived, beforeCommit, afterCommit)).doesNotContain(0);
   }
 
-  /// Whether the finish has only tidying left: it has taken three snapshots.
+  /// Returns whether the cutover has taken its three snapshots, so that only cleanup remains.
   private boolean hasTakenLastLook() {
     return near.applied().stream()
             .filter(plan -> plan.change() instanceof Change.CreateSnapshot)
@@ -449,7 +449,7 @@ class VolumeMigrationTest {
         () -> {
           throw new Killed();
         };
-    untilEvent = 3; // the snapshot, the copy's beginning and the hold have passed
+    untilEvent = 3; // after the snapshot, the start of the copy and the hold
     assertThatThrownBy(() -> run().catchUp(ProgressMonitor.none())).isInstanceOf(Killed.class);
     var half = far.contents().volumes().getFirst().uuid();
     for (int hour = 0; hour < 3; hour++) {

@@ -46,8 +46,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A person's work on a migration beside an agent that runs its policy. The agent's rounds are
-/// called at the worst moments, on the same thread.
+/// Tests manual migration commands racing with an agent that runs the migration's policy. The
+/// agent's rounds run on the test thread at the worst possible moments.
 class VolumeMigratorTest implements VolumeMigrator.Environment {
   private static final String FAR = "  - {name: far, kind: lvm, ssh: far}\n";
 
@@ -60,7 +60,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   private InMemoryStorageSystem far;
   private String home;
 
-  /// What the agent has read before its round: it may be old by then.
+  /// The policies that the agent read before its round; they may be stale.
   private List<ResolvedPolicy> policiesHere = List.of();
 
   private List<ResolvedPolicy> policiesThere = List.of();
@@ -112,7 +112,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
             side.contents().volumes().stream().anyMatch(one -> VolumeTags.isInTrash(one.tags())));
     catchUpThrice(endpoints);
     write();
-    migrator().snapshot(endpoints); // which is to be copied
+    migrator().snapshot(endpoints); // pending replication
     look();
     beforeEachChange = this::assertAgentDoesNothing;
     beforeRemoval = this::assertAgentDoesNothing;
@@ -173,7 +173,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     write();
     migrator().snapshot(endpoints);
     var id = endpoints.migration().id();
-    beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is out of reach
+    beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is inaccessible
 
     assertThatThrownBy(() -> migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}))
         .hasMessageContainingAll("has moved to far:vg/home", id, "finish again");
@@ -301,7 +301,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     near.overwrite(home, new VolumeRange(0, 1 << 16));
   }
 
-  /// That leaves work for retention on both sides.
+  /// Leaves work for retention on both systems.
   private void catchUpThrice(Endpoints endpoints) throws Exception {
     for (int hour = 0; hour < 3; hour++) {
       write();
@@ -333,7 +333,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     seen = near.contents();
   }
 
-  /// Twice, as the first look at a schedule only notes the time.
+  /// Runs twice, because the first evaluation of a schedule only records the time.
   private void runAgent() throws Exception {
     var here = place.on(AgentFixture.host(near));
     var there = place.on(AgentFixture.host(far));
@@ -351,7 +351,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
   }
 
-  // --- the site
+  // --- environment
 
   @Override
   public PolicyEditor editor() {

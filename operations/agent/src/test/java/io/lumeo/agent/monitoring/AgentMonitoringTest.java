@@ -53,8 +53,8 @@ class AgentMonitoringTest {
     return new MonitoringHarness(directory, yaml);
   }
 
-  /// A writer runs away with a pool that is half empty: people hear of it, with the time that is
-  /// left, long before the pool is full.
+  /// A runaway writer fills a half-empty pool. An alert with the remaining time fires long before
+  /// the pool is full.
   @Test
   void burstAlertsBeforePoolIsFull() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
@@ -78,7 +78,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// Also when it has come back several times, and something still trickles in.
+  /// This holds even after repeated bursts and with a trickle of ongoing writes.
   @Test
   void aBurstIsResolvedMinutesAfterItsWriterHasStopped() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
@@ -240,7 +240,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// What grows over weeks is told a week ahead, with the day.
+  /// Slow growth raises an alert a week ahead, with the expected date.
   @Test
   void fillingPoolAlertsWeeksAhead() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
@@ -354,7 +354,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// A hundred reads at each look, of so many milliseconds.
+  /// Returns counters for 100 reads per poll with the given latency.
   private static DiskCounters counted(long poll, long millis) {
     return new DiskCounters(
         100 * poll, 800 * poll, 100 * poll * millis, 0, 0, 0, 0, 1, 100 * poll * millis);
@@ -408,7 +408,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// Lumeo leaves the reserve alone, so what lies in it is no room to grow into.
+  /// Lumeo never uses the reserve, so it does not count as headroom.
   @Test
   void reserveBlockingGrowthAlerts() throws IOException, InterruptedException {
     try (var station =
@@ -459,7 +459,7 @@ class AgentMonitoringTest {
       ran(station, RecurringTask.verification("nightly"), RunRecord.Result.DONE);
       station.poll();
       assertThat(station.notifications()).isEmpty();
-      // The run of the next night fails; its absence is told in the afternoon.
+      // The next nightly run fails and is reported as overdue in the afternoon.
       station.now = Instant.parse("2026-03-03T03:00:00Z");
       ran(station, task, RunRecord.Result.FAILED);
       station.poll();
@@ -550,7 +550,7 @@ class AgentMonitoringTest {
       station.polls(20);
       assertThat(station.notifications().toString()).contains("Host db1 is not responding");
       station.restart();
-      station.silent.clear(); // its first look takes long
+      station.silent.clear(); // its first poll is slow
       station.polls(20);
       assertThat(station.notifications()).isEmpty();
       station.hosts.add(down);
@@ -560,7 +560,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// A weekly policy would else be told of ten days later, as overdue.
+  /// Otherwise a weekly policy would only be reported ten days later, as overdue.
   @Test
   void failedRunAlertsImmediately() throws IOException, InterruptedException {
     try (var station =
@@ -620,7 +620,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// Nothing else would tell: such a policy has no run that could be overdue.
+  /// No other alert would fire, because such a policy has no run that could be overdue.
   @Test
   void policyMatchingNothingAlerts() throws IOException, InterruptedException {
     try (var station =
@@ -656,7 +656,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// Each of these is quiet until it is too late.
+  /// Each of these would otherwise go unnoticed until it is too late.
   @Test
   void unmanagedObjectsAlert() throws IOException, InterruptedException {
     try (var station =
@@ -846,7 +846,7 @@ class AgentMonitoringTest {
     }
   }
 
-  /// What a page answers.
+  /// An HTTP response.
   record Answer(int statusCode, String body) {}
 
   private static Answer get(int port, String method, String path) throws IOException {

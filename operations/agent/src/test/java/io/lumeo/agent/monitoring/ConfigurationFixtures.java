@@ -6,7 +6,7 @@ import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.syntax.ConfigFileText;
 import java.util.List;
 
-/// Configurations as people write them.
+/// Test configurations parsed from YAML.
 public final class ConfigurationFixtures {
   /// Two hosts, and no port for metrics.
   public static final String HOSTS =
@@ -27,7 +27,7 @@ public final class ConfigurationFixtures {
     };
   }
 
-  /// The two hosts, and what else is said.
+  /// Returns a configuration with the two hosts and the given YAML.
   public static Configuration with(String yaml) {
     return by(HOSTS + yaml);
   }

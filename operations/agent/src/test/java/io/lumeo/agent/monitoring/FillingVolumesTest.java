@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// File systems and the stores of classic snapshots fill as pools do: over days, of which a ticket
-/// tells, or in minutes, which wakes somebody.
+/// Tests fill alerts for file systems and classic snapshot stores. As with pools, filling over days
+/// raises a ticket and filling within minutes pages.
 class FillingVolumesTest {
   private static final Instant NOW = Instant.parse("2026-03-31T00:00:00Z");
 
@@ -45,7 +45,7 @@ class FillingVolumesTest {
     database.close();
   }
 
-  /// The alerts that stand when these are all that is known, after any time they must last.
+  /// Returns the alerts that fire for these inputs after their pending periods.
   private List<String> alerts(
       HostFixture host, Map<SeriesKey, List<TimeSeriesSample>> histories, String growth) {
     List<GrowthSettings> rules = ConfigurationFixtures.with(growth).growth();
@@ -68,7 +68,7 @@ class FillingVolumesTest {
         .toList();
   }
 
-  /// As of the last quarter of an hour, a look every five minutes.
+  /// Records a sample every 5 minutes for the last 15 minutes.
   private void minutes(double gibPerMinute) {
     for (var minute = 15; minute >= 0; minute -= 5) {
       var used = (long) ((8 - gibPerMinute * minute) * HostFixture.GIB);
@@ -123,7 +123,7 @@ class FillingVolumesTest {
         .containsExactly("SnapshotStoreFullSoon warning");
   }
 
-  /// It is full by its growth only if nobody extends it.
+  /// It fills up only if it is not extended.
   @Test
   void whatLumeoExtendsInTimeIsNoAlarm() {
     minutes(0);

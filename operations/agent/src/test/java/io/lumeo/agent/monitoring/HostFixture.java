@@ -42,7 +42,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Hosts as the agent shows them, with one group, one thin pool and what a test adds.
+/// Builds a host inventory with one volume group, one thin pool and the objects that a test adds.
 public final class HostFixture {
   public static final long GIB = 1L << 30;
   public static final String GROUP = "vg-uuid";
@@ -60,7 +60,7 @@ public final class HostFixture {
   public Pool.@Nullable AutoExtendRule selfExtension;
   public final List<Volume> volumes = new ArrayList<>();
 
-  /// What its snapshots hold alone; null when that cannot be read.
+  /// The exclusive space of the snapshots; null if unreadable.
   public @Nullable List<SnapshotSpace> spaces = List.of();
 
   HostFixture(String name) {
@@ -86,7 +86,7 @@ public final class HostFixture {
     return volume(name, POOL, Volume.Kind.THIN, 20 * GIB, new SpaceUsage(20 * GIB, 5 * GIB), null);
   }
 
-  /// The same as a snapshot that a policy has made.
+  /// Returns the volume marked as a snapshot created by a policy.
   public static Volume ofPolicy(Volume volume, String policy, String... moreTags) {
     var tags =
         new TreeSet<>(
@@ -223,7 +223,7 @@ public final class HostFixture {
     return new Inventory(name, at, List.of(group, pool), volumes, List.of(), List.of());
   }
 
-  /// A look that finds the host as it is.
+  /// Returns a successful poll of the current state.
   public PollResult.Success seen(Instant at) {
     return seen(at, List.of());
   }
@@ -232,7 +232,7 @@ public final class HostFixture {
     return new PollResult.Success(setup(), at, inventory(at), usage, Duration.ofMillis(40));
   }
 
-  /// A look that finds no host.
+  /// Returns a poll that failed to reach the host.
   PollResult.Failure missed(Instant at, @Nullable Inventory last) {
     return new PollResult.Failure(setup(), at, name + " does not answer", last);
   }
@@ -255,8 +255,8 @@ public final class HostFixture {
     return ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.success(""));
   }
 
-  /// Storage that whoever watches asks for two things only: for all others it sees what the agent
-  /// has seen.
+  /// Implements the only two calls that monitoring makes. All other data comes from the agent's
+  /// polls.
   private record StubSystem(
       String name,
       @Nullable List<SnapshotSpace> spaces,
@@ -278,7 +278,7 @@ public final class HostFixture {
           new Inventory(name, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()), problems);
     }
 
-    /// Asks nobody.
+    /// Does not contact the host.
     @Override
     public Plan preview(Change change) {
       var steps = List.of(new Plan.Step("do it", List.of(), List.of()));

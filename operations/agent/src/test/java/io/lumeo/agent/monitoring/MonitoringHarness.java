@@ -38,7 +38,7 @@ final class MonitoringHarness implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-02T06:00:00Z");
   static final Duration POLL = Duration.ofSeconds(15);
 
-  /// Where everything goes, in the configurations of the tests.
+  /// The channel that receives all notifications in test configurations.
   static final String CHANNEL =
       """
       channels: [{name: team, kind: command, command: [/usr/bin/tell, team]}]
@@ -70,8 +70,8 @@ final class MonitoringHarness implements AutoCloseable {
     open();
   }
 
-  /// The two hosts of [ConfigurationFixtures], state in the test's directory, and what else is
-  /// said.
+  /// Returns a configuration with the two hosts of [ConfigurationFixtures], state in the test
+  /// directory and the given YAML.
   Configuration configured(String yaml) {
     return ConfigurationFixtures.with("state: %s\n%s".formatted(directory, yaml));
   }
@@ -134,13 +134,13 @@ final class MonitoringHarness implements AutoCloseable {
     }
   }
 
-  /// Ends the process and begins another.
+  /// Simulates a process restart.
   void restart() throws IOException {
     close();
     open();
   }
 
-  /// Looks at every host, does what is due, and moves on by a poll.
+  /// Polls every host, runs the due jobs and advances the clock by one poll interval.
   void poll() throws IOException, InterruptedException {
     for (var host : hosts) {
       watch.onPoll(host.seen(now));
@@ -179,7 +179,7 @@ final class MonitoringHarness implements AutoCloseable {
     return watch.jobs().stream().filter(duty -> duty.name().equals(name)).findFirst().orElseThrow();
   }
 
-  /// What was told since this was last asked.
+  /// Returns the notifications sent since the last call.
   List<String> notifications() {
     var since = List.copyOf(notifications);
     notifications.clear();

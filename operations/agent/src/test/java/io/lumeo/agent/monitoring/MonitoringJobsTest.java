@@ -38,8 +38,8 @@ class MonitoringJobsTest {
     assertThat(runs).containsExactly(NOW, tomorrow, NOW);
   }
 
-  /// Three weeks in which a volume does a thousand operations a second by day; then half of it,
-  /// while requests wait.
+  /// A volume serves 1,000 IOPS during the day for three weeks, then drops to half while requests
+  /// queue.
   @Test
   void whatIsUsualIsLearntAndAFallIsSeen() throws IOException {
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// What is promised counts in the pool that will hold the data.
+/// Verifies that provisioned space counts against the pool that will hold the data.
 class OverProvisioningGuardTest {
   private static boolean admits(Change change) {
     return new OverProvisioningGuard(ConfigurationFixtures.with(""), Optional.empty())

@@ -16,7 +16,7 @@ final class RecordingPingServer implements AutoCloseable {
   final List<String> authorizations = new CopyOnWriteArrayList<>();
   private final HttpServer server;
 
-  /// Whether it fails, and says back all that it was sent.
+  /// Whether to respond with an error that echoes the request.
   volatile boolean echoes;
 
   private RecordingPingServer(HttpServer server) {

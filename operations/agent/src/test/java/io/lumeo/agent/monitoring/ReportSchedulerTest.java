@@ -46,7 +46,7 @@ class ReportSchedulerTest {
     return new MonitoringHarness(directory, yaml);
   }
 
-  /// Monday at seven: one report, whatever happens around it, with every host in it.
+  /// Exactly one report is generated on Monday at 07:00, and it covers every host.
   @Test
   void aReportIsMadeOnceAtItsTimeAndHoldsEveryHost() throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
@@ -73,7 +73,7 @@ class ReportSchedulerTest {
     }
   }
 
-  /// The agent was off on Monday, and makes up for it, once.
+  /// The agent was down on Monday and catches up once.
   @Test
   void aReportThatWasMissedIsMadeUpFor() throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
@@ -171,8 +171,8 @@ class ReportSchedulerTest {
     }
   }
 
-  /// What a person at a terminal asks for holds what needs a person, what was done and what is
-  /// foreseen, and is left out when it is not wanted.
+  /// An on-demand report contains required actions, activity and forecasts, and omits unselected
+  /// sections.
   @Test
   void aReportHoldsWhatIsWanted() throws IOException, InterruptedException {
     try (var station =
@@ -318,7 +318,7 @@ class ReportSchedulerTest {
     }
   }
 
-  /// As `lumeo tune snapshot-cost` keeps it.
+  /// Stores a result as `lumeo tune snapshot-cost` does.
   private static void measured(MonitoringHarness station) throws IOException {
     var machine = HostFixture.nothing().host();
     var results = new ArrayList<TuningResult>();

@@ -102,7 +102,7 @@ class SecretLeakTest {
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
   }
 
-  /// How many messages were given up.
+  /// Returns the number of abandoned deliveries.
   private static long failures(MonitoringHarness station) {
     return station.audit.find(AuditQuery.latest(50)).stream()
         .filter(record -> record.entry().verb().equals("message.deliver"))
@@ -117,12 +117,12 @@ class SecretLeakTest {
 
     @Override
     public void flush() {
-      // Nothing is kept back.
+      // Nothing is buffered.
     }
 
     @Override
     public void close() {
-      // Nothing is open.
+      // Nothing to close.
     }
   }
 }

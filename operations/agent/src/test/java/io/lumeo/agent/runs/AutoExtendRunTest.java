@@ -162,7 +162,7 @@ class AutoExtendRunTest {
     assertThat(problems()).isEmpty();
   }
 
-  /// The alert advises to leave it to its system: whoever does so must hear that it is over.
+  /// The alert advises delegating extension to the storage system, so doing that must resolve it.
   @Test
   void whatIsLeftToItsSystemIsNoFailureOfOursAnyMore() throws Exception {
     system.write(home, 9 * GIB);
@@ -235,7 +235,7 @@ class AutoExtendRunTest {
     };
   }
 
-  /// What is foreseen in the test at the time of the question.
+  /// Returns the forecast that the test has currently set.
   private final class FakeForecasts implements ForecastSource {
     @Override
     public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
@@ -253,8 +253,8 @@ class AutoExtendRunTest {
     }
   }
 
-  /// Below its threshold, it is the forecast alone that wants it to grow: after the device has
-  /// joined as much as before.
+  /// Below the threshold only the forecast triggers the extension, both before and after the device
+  /// is added.
   @Test
   void aSpareDeviceThatTheForecastWantedIsGrownIntoAtOnce() throws Exception {
     system = new InMemoryStorageSystem("host", place.time).group("vg0", 13 * GIB);
@@ -297,7 +297,7 @@ class AutoExtendRunTest {
         .containsExactly("AddDevices", "ExtendPoolData");
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
     assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
-    // A device that has joined is no spare any more.
+    // A device that was added is no longer a spare.
     system.write(home, 2 * GIB);
     place.time.pass(Duration.ofHours(1));
     grow(rules);
@@ -352,7 +352,8 @@ class AutoExtendRunTest {
     assertThat(problems()).isEmpty();
   }
 
-  /// Else it would be told to grow into what LVM's driver keeps, and its spares be left alone.
+  /// Otherwise the pool would be extended into the LVM driver's reserve, and the spare devices
+  /// would stay unused.
   @Test
   void whatTheSystemKeepsIsPartOfTheReserve() throws Exception {
     assertThat(items(place.configure("growth:\n" + POOLS).growth()).getFirst().rule().reserve())
@@ -363,7 +364,7 @@ class AutoExtendRunTest {
         .isEqualTo(new SizeOrPercent.Bytes(8 * GIB));
   }
 
-  /// Its system would round up to the next stripe, and store each byte as often as it is mirrored.
+  /// The system rounds up to a full stripe and stores each byte once per mirror.
   @Test
   void whatIsStripedStaysBelowItsMaximumAndWhatIsMirroredAboveTheReserve() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
@@ -456,7 +457,7 @@ class AutoExtendRunTest {
     assertThat(grow(DELEGATED).lines()).isEmpty();
     assertThat(problems()).isEmpty();
 
-    // Somebody else has changed it.
+    // Simulate an external change.
     system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 30, true, null));
     place.time.pass(Duration.ofHours(1));
     grow(DELEGATED);
@@ -630,7 +631,7 @@ class AutoExtendRunTest {
       assertThat(grow(STORES + "    mode: delegate\n").lines()).isEmpty();
       place.time.pass(Duration.ofHours(1));
     }
-    growth = growth(false); // as of the next agent
+    growth = growth(false); // as after an agent restart
     grow(STORES + "    mode: delegate\n");
 
     assertThat(place.records("grow.delegate"))

@@ -6,7 +6,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 
-/// A system that puts nothing in the trash.
+/// A system on which moving to the trash always fails.
 final class FailingTrash extends ForwardingStorageSystem {
   FailingTrash(StorageSystem system) {
     super(system);

@@ -42,17 +42,19 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Ten years of a policy on one host, through the same code as a real agent's: with restarts,
-/// downtime and clocks that are set. No run is made twice, none is lost, nothing wrong is deleted,
-/// and a dry run says what the run does. All ten pass in the nightly check; in others a year and a
-/// half, by when every rule of the retention has deleted.
+/// Simulates ten years of a policy on one host with the real agent code, including restarts,
+/// downtime and clock jumps. No run may be duplicated or lost, no wrong snapshot may be deleted,
+/// and dry runs must match real runs.
+///
+/// Outside the nightly check it simulates 18 months, enough for every retention rule to delete
+/// snapshots.
 @Order(3)
 @Execution(ExecutionMode.CONCURRENT)
 class LongTermScheduleTest {
   private static final Instant END =
       AgentFixture.START.plus(Duration.ofDays(TestRepetitions.of(550, 3653)));
 
-  /// Ten years in one directory.
+  /// The state of one simulation.
   private static final class History implements AutoCloseable {
     private final Path directory;
     private final AgentFixture place;
@@ -64,7 +66,7 @@ class LongTermScheduleTest {
     private SnapshotScheduler protection;
 
     History(String schedule, String zone) throws IOException {
-      // A directory in memory, where there is one: each of some ten thousand records is synced.
+      // Prefer tmpfs, because each of about ten thousand records is synced.
       var memory = Path.of("/dev/shm");
       directory =
           Files.isWritable(memory)
@@ -127,14 +129,14 @@ class LongTermScheduleTest {
       return system.applied().stream().filter(plan -> kind.isInstance(plan.change())).toList();
     }
 
-    /// The runs of which a snapshot was made, in the order in which they were.
+    /// Returns the runs that created a snapshot, in order.
     List<PolicyRunKey> made() {
       return applied(Change.CreateSnapshot.class).stream()
           .map(plan -> SnapshotTags.run(((Change.CreateSnapshot) plan.change()).tags()))
           .toList();
     }
 
-    /// Names of the snapshots there are.
+    /// Returns the names of the existing snapshots.
     Set<String> present() throws StorageSystemException {
       var names = new TreeSet<String>();
       VolumeSelection.snapshotVolumes(system.inventory())
@@ -142,7 +144,7 @@ class LongTermScheduleTest {
       return names;
     }
 
-    /// What 7 daily, 4 weekly and 12 monthly keep of `instants`, in the simplest way there is.
+    /// A reference implementation of retention with 7 daily, 4 weekly and 12 monthly snapshots.
     Set<String> kept(List<Instant> instants) {
       var kept = new TreeSet<String>();
       keep(instants, 7, LocalDate::toString, kept);
@@ -190,7 +192,7 @@ class LongTermScheduleTest {
         days++;
         if (days % 300 == 0) {
           history.restart();
-          history.place.time.pass(Duration.ofMinutes(15)); // until its clock is believed
+          history.place.time.pass(Duration.ofMinutes(15)); // until the clock is trusted
         }
         next = days % 50 == 0 ? foretoldRound(history) : history.round();
         if (days % 50 == 0) {
@@ -215,8 +217,8 @@ class LongTermScheduleTest {
     return instants;
   }
 
-  /// The next round, of which a dry run of the same moment has said all: which snapshots it makes,
-  /// and which it deletes now that these are there.
+  /// Runs the next round and verifies that a dry run predicted its new snapshots and the resulting
+  /// deletions.
   private static Instant foretoldRound(History history) throws Exception {
     var before = history.present();
     var foretold = foretold(history);
@@ -295,7 +297,7 @@ class LongTermScheduleTest {
           jump = Duration.ofHours(random.nextInt(24 * 60) - 24L * 30);
           history.place.time.set(history.place.time.instant().plus(jump));
           jumps++;
-          // A clock that is ahead then may be that of a machine that was off.
+          // After a restart, a forward jump is indistinguishable from downtime.
           if (jump.isNegative() && random.nextInt(2) == 0) {
             history.restart();
           }

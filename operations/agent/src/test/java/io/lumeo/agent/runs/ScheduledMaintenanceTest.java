@@ -122,7 +122,7 @@ class ScheduledMaintenanceTest {
     return configuration.policies().stream().map(ResolvedPolicy::of).toList();
   }
 
-  /// Until four in the morning after the policy has made its snapshot at one.
+  /// Advances to 04:00, after the policy's 01:00 snapshot.
   private void untilVerification(Configuration configuration) throws Exception {
     var protection = new SnapshotScheduler(context());
     protection.round(terms(configuration));
@@ -259,7 +259,7 @@ class ScheduledMaintenanceTest {
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
     assertThat(system.inspections()).hasSize(1);
 
-    place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z")); // and no snapshot was made
+    place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z")); // and no snapshot was created
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("has no snapshot of vg0/new to verify");
   }

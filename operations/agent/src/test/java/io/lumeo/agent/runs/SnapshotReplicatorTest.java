@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A policy's snapshots are kept on another host too, whatever happens to the line between them.
+/// Verifies that a policy's snapshots are replicated to another host despite network failures.
 class SnapshotReplicatorTest {
   private static final String ID = "p.on.backup";
   private static final String HELD = "lumeo.hold=" + ID;
@@ -99,7 +99,7 @@ class SnapshotReplicatorTest {
     configuration = place.configure(BACKUP + policies);
   }
 
-  /// As a new process begins.
+  /// Simulates a process start.
   private void start() throws IOException {
     copying = copying(source);
     copyingOfBackup = copying(backup);
@@ -130,7 +130,7 @@ class SnapshotReplicatorTest {
     }
   }
 
-  /// Copies until nothing is left to copy now.
+  /// Replicates until nothing is pending.
   private Instant copy() throws Exception {
     var next = copying.round();
     while (!next.isAfter(place.time.instant())) {
@@ -185,7 +185,7 @@ class SnapshotReplicatorTest {
     assertThat(place.problems().all()).isEmpty();
   }
 
-  /// There, by whoever verifies that host's own snapshots.
+  /// The job that verifies the target host's own snapshots also verifies the replicated ones.
   @Test
   void copiesAreVerifiedOnTarget() throws Exception {
     configure(POLICY + COPIES + "        verification: {schedule: 0 4 * * *}\n");
@@ -210,7 +210,7 @@ class SnapshotReplicatorTest {
       copy();
     }
     protect();
-    assertThat(copies()).hasSize(6); // five days and the last of a month before
+    assertThat(copies()).hasSize(6); // five daily snapshots and one earlier monthly snapshot
     var newest = copies().getLast();
     assertThat(newest.name()).isEqualTo("host.home-p-20260309T023000Z");
     assertThat(newest.origin()).isEqualTo(home);
@@ -318,7 +318,7 @@ class SnapshotReplicatorTest {
     assertThat(held()).isEmpty();
   }
 
-  /// The line is cut while bytes are on their way.
+  /// Drops the connection during a transfer.
   private void cutInTheMiddle() throws Exception {
     source.overwrite(home, new VolumeRange(0, 1 << 20));
     place.time.pass(Duration.ofDays(1));
@@ -343,8 +343,8 @@ class SnapshotReplicatorTest {
         .toList();
   }
 
-  /// Months in which both hosts fail in every way there is. Whenever they are well for a while,
-  /// just that is there which the retention wants, and it holds what it should.
+  /// Simulates months of failures of every kind on both hosts. After each healthy period, exactly
+  /// the retained snapshots must exist, with the correct contents.
   @SeededTest(seeds = 1)
   void monthsOfCutLinesLoseNothingAndLeaveNothingBehind(Random random) throws Exception {
     var made = new TreeMap<Instant, String>();
@@ -362,7 +362,7 @@ class SnapshotReplicatorTest {
         copyBadly(random);
       } else if (day % 6 == 0) {
         settle();
-        place.time.pass(Duration.ofHours(1)); // whatever was left alone is tried again
+        place.time.pass(Duration.ofHours(1)); // deferred transfers are retried
         copy();
         protect();
         expectWhatIsWanted(made);
@@ -388,7 +388,7 @@ class SnapshotReplicatorTest {
       place.restart();
       start();
     } catch (StorageSystemException | RuntimeException failure) {
-      assertThat(failure).hasMessageNotContaining("null"); // the loop tells it
+      assertThat(failure).hasMessageNotContaining("null"); // the agent loop reports it
     } finally {
       source.reliable();
       backup.reliable();
@@ -419,7 +419,8 @@ class SnapshotReplicatorTest {
     assertThat(place.problems().all()).isEmpty();
   }
 
-  /// The newest of the last so many days or months, in the simplest way there is.
+  /// A reference implementation that keeps the newest snapshot of each of the last `count` days or
+  /// months.
   private static void keep(
       TreeMap<Instant, String> made,
       int count,

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots and retention of one host, from the configuration to what is on the host.
+/// End-to-end tests of scheduled snapshots and retention on one host.
 class SnapshotSchedulerTest {
   @TempDir Path directory;
   private AgentFixture place;
@@ -91,7 +91,7 @@ class SnapshotSchedulerTest {
         }));
   }
 
-  /// From the first of March on.
+  /// Starts on March 1.
   private void runNightly(SnapshotScheduler protection, List<ResolvedPolicy> terms, int lastDay)
       throws Exception {
     protection.round(terms);
@@ -443,7 +443,7 @@ class SnapshotSchedulerTest {
             new TreeSet<>(Set.of("daily")));
   }
 
-  /// The volume was called otherwise, say: its snapshots still go by the policy's rules.
+  /// After a volume is renamed, for example, the policy's retention still applies to its snapshots.
   @Test
   void whatAPolicyMadeIsRetainedAlthoughItSelectsNothingNow() throws Exception {
     var protection = protection();
@@ -593,7 +593,7 @@ class SnapshotSchedulerTest {
     protection().round(together());
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
 
-    // The name of the second is taken, so the first goes again.
+    // The second snapshot's name is taken, so the first is rolled back.
     at("2026-03-03T00:00:00Z");
     var second = system.contents().volume("vg0/mail").orElseThrow().uuid();
     var taken =
@@ -721,7 +721,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(1).isEqualTo(half);
   }
 
-  /// After the last snapshot, and before its end was noted.
+  /// The run is interrupted after the last snapshot, before its completion is recorded.
   @Test
   void aWholeGroupIsKeptWhateverThePolicySelectsSince() throws Exception {
     protection().round(together());
@@ -751,7 +751,7 @@ class SnapshotSchedulerTest {
         .isTrue();
   }
 
-  /// However many volumes there are, each snapshot is looked at once for all of them.
+  /// Each snapshot is examined once, regardless of the number of volumes.
   @Test
   void aSnapshotIsReadOnceForAllVolumes() throws Exception {
     var take = new Change.CreateSnapshot(home, "one", null, true, false, new TreeSet<>());
@@ -878,7 +878,7 @@ class SnapshotSchedulerTest {
         .contains("warning: in pool thin");
   }
 
-  /// Each would fit alone: nobody's work is stopped for one that does not.
+  /// Each store would fit alone. No application is paused for a group that does not fit.
   @Test
   void storesThatDoNotFitTogetherAreRefusedBeforeTheHooks() throws Exception {
     var names = new ArrayList<String>();
@@ -987,7 +987,7 @@ class SnapshotSchedulerTest {
   void aStoreFollowsTheRateOfChangeSeenUnlessItIsConfigured() throws Exception {
     system.thickVolume("vg0", "raw", 10 * GIB);
 
-    // GIB a day, two snapshots of a day each at most, twice that for safety.
+    // 1 GiB a day, at most two snapshots of one day each, doubled as a safety margin.
     assertThat(((SnapshotDecision.Create) choice("kind: auto", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(4 * GIB));
     assertThat(((SnapshotDecision.Create) choice("store: 10%", "raw", "")).change().store())
@@ -1021,7 +1021,8 @@ class SnapshotSchedulerTest {
     at("2026-03-06T01:00:00Z");
     protection().round(terms);
 
-    // Nothing became free, so it went on down to the minimum of 2 and then refused.
+    // No space was freed, so deletion continued to the minimum of 2 and the snapshot was then
+    // rejected.
     assertThat(names()).hasSize(2).first().isEqualTo("home-nightly-20260304T010000Z");
     assertThat(place.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("snapshot.create").getLast().entry().reason())
@@ -1089,7 +1090,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(2);
     assertThat(place.runs().inProgress("host")).isEmpty();
     assertThat(place.runs().latest(RecurringTask.snapshot("two"), "host", 9)).hasSize(1);
-    // Whoever was stopped is let go on, although there was nothing left to take.
+    // The paused application is resumed even though no snapshot remained to be taken.
     assertThat(hooks).containsExactly("/bin/go");
   }
 
@@ -1218,7 +1219,7 @@ class SnapshotSchedulerTest {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 4);
-    // Its own tag is gone, so the system takes it for somebody else's and does not remove it.
+    // Without its ownership tag, the system treats the snapshot as foreign and does not remove it.
     var failing = new FailingTrash(system);
     at("2026-03-05T01:00:00Z");
     protection(AgentFixture.host(failing)).round(terms);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// The channels to Alertmanager and to a program of this machine.
+/// Tests the Alertmanager and local program channels.
 class LocalChannelsTest {
 
   @Test

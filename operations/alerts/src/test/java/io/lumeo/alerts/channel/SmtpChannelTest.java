@@ -89,7 +89,7 @@ class SmtpChannelTest {
         0);
   }
 
-  /// Sends, and trusts the certificate of these tests.
+  /// Sends a message, trusting the test certificate.
   private static void send(SmtpChannel channel, AlertMessage message) throws DeliveryException {
     var trusting = new Properties();
     trusting.put("mail.smtp.ssl.socketFactory", certificate.context().getSocketFactory());
@@ -152,7 +152,7 @@ class SmtpChannelTest {
     assertThat(server.getReceivedMessages()).hasSize(2);
   }
 
-  /// GreenMail knows no STARTTLS, so this server is a script.
+  /// GreenMail does not support STARTTLS, so the server is scripted.
   @Test
   void thePasswordIsSentAfterStarttlsOnly() throws Exception {
     try (var script = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -166,7 +166,7 @@ class SmtpChannelTest {
     }
   }
 
-  /// Says what SMTP asks for, and returns the verbs that were heard.
+  /// Plays the server side of an SMTP session and returns the received verbs.
   private static List<String> conversation(ServerSocket script) throws IOException {
     var verbs = new ArrayList<String>();
     try (var plain = script.accept()) {

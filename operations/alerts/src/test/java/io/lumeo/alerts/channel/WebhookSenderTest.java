@@ -89,7 +89,7 @@ class WebhookSenderTest {
     }
   }
 
-  /// However it is written, it is this machine.
+  /// Each of these is a spelling of the local host.
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -120,7 +120,7 @@ class WebhookSenderTest {
     }
   }
 
-  /// A name that answers with a harmless address first and with a private one later is asked once.
+  /// The name is resolved only once, so it cannot be rebound to a private address.
   @Test
   void theAddressThatWasCheckedIsTheOneThatIsConnectedTo() throws Exception {
     try (var receiver = RecordingHttpServer.open()) {
@@ -214,7 +214,7 @@ class WebhookSenderTest {
     }
   }
 
-  /// Else it would arrive after all, and again with the next attempt.
+  /// Otherwise the message would be delivered late and then duplicated by the retry.
   @Test
   void whatWaitedTooLongForANameIsNotSentLater() throws Exception {
     var answers = new CountDownLatch(1);
@@ -241,7 +241,7 @@ class WebhookSenderTest {
     }
   }
 
-  /// As the JDK asks a name server.
+  /// Ignores interrupts, like a JDK DNS lookup.
   private static void awaitUninterruptibly(CountDownLatch latch) {
     var isInterrupted = false;
     while (latch.getCount() > 0) {
@@ -279,7 +279,7 @@ class WebhookSenderTest {
                   readHead(connection);
                   connection.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
                 } catch (IOException e) {
-                  // The sender hangs up on an answer that is too long.
+                  // The sender closes the connection when the response is too long.
                   assertThat(answer).hasSizeGreaterThan(10_000);
                 }
               });

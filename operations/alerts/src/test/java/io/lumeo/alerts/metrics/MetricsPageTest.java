@@ -26,7 +26,7 @@ class MetricsPageTest {
   private static final Path DOCUMENT = Path.of("docs/reference/metrics.md");
   private static final Instant NOW = InventoryFixtures.TAKEN.plusSeconds(30);
 
-  /// The document is the promise: a name that is changed or taken away changes it visibly.
+  /// The documentation is the contract: renaming or removing a metric must change it.
   @Test
   void everyMetricIsInTheDocument() throws IOException {
     var document = document();
@@ -69,7 +69,7 @@ class MetricsPageTest {
     return text.append(COMING_FROM_OTHERS).toString();
   }
 
-  /// What a page for another exporter asks for, in ours.
+  /// Lumeo's equivalents of the queries written for other exporters.
   private static final String COMING_FROM_OTHERS =
       """
 
@@ -228,8 +228,8 @@ class MetricsPageTest {
     assertThat(uids).containsExactly("lumeo-fleet", "lumeo-pool", "lumeo-policy");
   }
 
-  /// What linters of dashboards look for: units, variables and labels that exist, panels that lie
-  /// beside one another.
+  /// Checks what dashboard linters check: units, variables and labels exist, and panels do not
+  /// overlap.
   @Test
   void theDashboardsAreInOrder() throws IOException {
     for (var board : List.of("fleet", "pool", "policy")) {
@@ -292,7 +292,7 @@ class MetricsPageTest {
     return new String(page.text(NOW), StandardCharsets.UTF_8);
   }
 
-  /// One observation of every kind there is.
+  /// Returns one sample of every metric.
   static List<MetricSample> everything() {
     var all = new ArrayList<>(StorageMetrics.of(InventoryFixtures.db1(), List.of(), NOW));
     var policy = Map.of("host", "db1", "policy", "nightly", "result", "success");

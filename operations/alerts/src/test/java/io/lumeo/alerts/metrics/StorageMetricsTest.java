@@ -97,7 +97,8 @@ class StorageMetricsTest {
         .doesNotContain("part");
   }
 
-  /// Retention throws a lost snapshot away: people heard of it under its own name.
+  /// Retention moves an invalid snapshot to the trash. It was already reported under its original
+  /// name.
   @Test
   void trashedSnapshotRaisesNoInvalidAlert() {
     var inventory = InventoryFixtures.db1();

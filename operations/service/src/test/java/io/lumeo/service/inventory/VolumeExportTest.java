@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Each form of address that a driver gives.
+/// Tests each address format that a driver can return.
 class VolumeExportTest {
   @ParameterizedTest
   @CsvSource(

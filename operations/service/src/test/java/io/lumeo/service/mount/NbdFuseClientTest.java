@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// How nbdfuse is started, with a shell in its place.
+/// Tests the startup of nbdfuse, using a shell as a stub.
 class NbdFuseClientTest {
   private final List<Path> directories = new ArrayList<>();
   private final List<Long> pids = new ArrayList<>();
 
-  /// Has the shell do `script`, to which `$1` is the file for the pid.
+  /// Runs `script` in a shell, with the PID file as `$1`.
   private final class ShellToolRunner extends ExternalToolRunner {
     private final String script;
 

@@ -2,15 +2,15 @@ package io.lumeo.benchmarks.cluster;
 
 /// One measurement that is run on each cluster.
 sealed interface BenchmarkCase permits VolumeBenchmarkCase, FileBenchmarkCase {
-  /// How a row is measured and compared.
+  /// The method of measurement and comparison.
   enum Kind {
-    /// In rounds; more is better.
+    /// Measured in rounds; higher is better.
     RATE,
-    /// In rounds; less is better.
+    /// Measured in rounds; lower is better.
     TIME,
-    /// In rounds so long that none is spent on warming up; less is better.
+    /// Measured in long rounds without warm-up; lower is better.
     LONG_TIME,
-    /// Once; less is better.
+    /// Measured once; lower is better.
     ONCE
   }
 

@@ -61,7 +61,7 @@ final class CephBenchmarkCluster implements VolumeClusterUnderTest {
         "--rbdname=" + volume);
   }
 
-  /// With the client's cache off, every write is durable when it is answered.
+  /// With the client cache disabled, every acknowledged write is durable.
   @Override
   public List<String> durableWrites(int depth) {
     return List.of("--iodepth=" + depth);
@@ -104,7 +104,7 @@ final class CephBenchmarkCluster implements VolumeClusterUnderTest {
     return daemons.osds().get(Integer.parseInt(client("fullest"))).pid();
   }
 
-  /// By itself Ceph would wait ten minutes for the OSD: it is marked out at once.
+  /// Marks the OSD out immediately; by default Ceph waits ten minutes.
   @Override
   public void awaitRepair(long killed) throws IOException, InterruptedException {
     client("replace", Integer.toString(datanodes().indexOf(killed)));

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Lumeo's cluster beside Ceph, HDFS and three plain writers. All run from the beginning to the
-/// end, and take turns at each row.
+/// Compares a Lumeo cluster with Ceph, HDFS and three local writers. All systems run throughout and
+/// alternate on each case.
 public final class ClusterBenchmark {
   private static final double START_SECONDS = 10;
   private static final double REPAIR_SECONDS = 30;
@@ -43,7 +43,7 @@ public final class ClusterBenchmark {
     return figures;
   }
 
-  /// Says what one system reaches. Without a peer there is no figure for the page.
+  /// Measures one system. Without a peer, nothing is added to the report.
   ///
   /// @param system `lumeo`, `ceph`, `hdfs` or `plain`
   public List<BenchmarkResult> alone(String system) throws IOException, InterruptedException {
@@ -68,7 +68,7 @@ public final class ClusterBenchmark {
     };
   }
 
-  /// The times that are promised whatever the peers do.
+  /// Returns the result against an absolute time target, if the case has one.
   private static Optional<BenchmarkResult> promise(VolumeBenchmarkCase row, double value) {
     return switch (row) {
       case START ->

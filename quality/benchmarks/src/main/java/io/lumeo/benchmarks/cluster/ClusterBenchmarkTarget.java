@@ -9,9 +9,9 @@ import java.util.Optional;
 interface ClusterBenchmarkTarget<R extends BenchmarkCase> extends Closeable {
   String name();
 
-  /// Why it has no value for a row, if so.
+  /// Returns the reason why the case is unsupported, if it is.
   Optional<String> unsupportedReason(R row);
 
-  /// One measurement, in the row's unit.
+  /// Takes one measurement, in the unit of the case.
   double measure(R row) throws IOException, InterruptedException;
 }

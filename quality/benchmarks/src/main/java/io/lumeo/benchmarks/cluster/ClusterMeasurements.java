@@ -16,13 +16,13 @@ import java.util.Map;
 
 /// The results of all clusters for one benchmark case, measured alternately.
 final class ClusterMeasurements<R extends BenchmarkCase> {
-  /// How many count; one more before them may warm up.
+  /// The number of measured rounds, excluding an optional warm-up.
   private static final int COUNT = 3;
 
   private final R row;
   private final String ours;
 
-  /// By the names of those who have any for this row.
+  /// The values by system name, for the systems that support this case.
   private final Map<String, List<Double>> values = new HashMap<>();
 
   private ClusterMeasurements(R row, String ours) {
@@ -30,9 +30,9 @@ final class ClusterMeasurements<R extends BenchmarkCase> {
     this.ours = ours;
   }
 
-  /// Measures.
+  /// Measures a case on all systems.
   ///
-  /// @param all ours first
+  /// @param all the systems, Lumeo first
   static <R extends BenchmarkCase> ClusterMeasurements<R> of(
       R row, List<ClusterBenchmarkTarget<? super R>> all) throws IOException, InterruptedException {
     var rounds = new ClusterMeasurements<>(row, all.getFirst().name());
@@ -43,7 +43,7 @@ final class ClusterMeasurements<R extends BenchmarkCase> {
         round++) {
       for (var one : able) {
         BenchmarkSubprocess.run(
-            "sync"); // nobody pays for what the one before has left in the page cache
+            "sync"); // so that the previous system's dirty pages do not affect this one
         double value = one.measure(row);
         BenchmarkProgressLog.print(
             "%-52s %-20s %14s".formatted(row.title(), one.name(), row.text(value)));
@@ -59,7 +59,7 @@ final class ClusterMeasurements<R extends BenchmarkCase> {
     return Medians.median(ourValues());
   }
 
-  /// With the aim of being no worse.
+  /// Compares Lumeo with a peer. The target is parity.
   BenchmarkResult beside(ClusterBenchmarkTarget<? super R> peer) {
     return beside(peer, row.kind() == Kind.RATE ? new Target.AtLeast(1) : new Target.AtMost(1));
   }

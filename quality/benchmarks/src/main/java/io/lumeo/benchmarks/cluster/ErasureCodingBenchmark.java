@@ -24,7 +24,7 @@ public final class ErasureCodingBenchmark {
   private static final int UNIT_BYTES = ExtentGeometry.STANDARD.blockBytes();
   private static final int CALLS = 200;
 
-  /// About a second: the second compiler needs that long for the calls into ISA-L.
+  /// About one second, which C2 needs to compile the calls into ISA-L.
   private static final int WARM_UPS = 150;
 
   private static final int ROUNDS = 9;

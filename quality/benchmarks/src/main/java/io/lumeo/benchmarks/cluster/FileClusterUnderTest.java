@@ -9,20 +9,20 @@ import java.io.InputStream;
 interface FileClusterUnderTest extends Closeable {
   String name();
 
-  /// Returns when it has all of its datanodes.
+  /// Starts the cluster and waits for all datanodes.
   void start() throws IOException, InterruptedException;
 
-  /// Makes a new file, in a directory that may be new too.
+  /// Creates a file, and its directory if necessary.
   void upload(String path, InputStream body, long sizeBytes) throws IOException;
 
-  /// Returns when all that was uploaded is on the disks.
+  /// Waits until all uploads are durable.
   void awaitDisks() throws IOException, InterruptedException;
 
   InputStream download(String path) throws IOException;
 
-  /// Makes `count` directories in `directory` with `count` empty files each, in the quickest way.
+  /// Creates `count` subdirectories with `count` empty files each, as fast as possible.
   void fill(String directory, int count) throws IOException, InterruptedException;
 
-  /// Lists all files below a directory with their sizes and times, and tells how many there are.
+  /// Lists all files below a directory with their sizes and times, and returns their count.
   long list(String directory) throws IOException;
 }

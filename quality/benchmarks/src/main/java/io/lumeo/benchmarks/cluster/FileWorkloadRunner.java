@@ -72,7 +72,7 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
     cluster.close();
   }
 
-  /// Tells how many MiB.
+  /// Returns the uploaded size in MiB.
   private int uploadLarge() throws IOException, InterruptedException {
     var pieces = Stream.generate(() -> piece(MIB)).limit(LARGE_MIB).toList();
     var body = new SequenceInputStream(Collections.enumeration(pieces));
@@ -98,7 +98,7 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
         () -> download("small/" + ThreadLocalRandom.current().nextInt(small.get()), SMALL_BYTES));
   }
 
-  /// Tells how many MiB.
+  /// Returns the downloaded size in MiB.
   private int download(String path, int sizeBytes) throws IOException {
     var piece = new byte[Math.min(MIB, sizeBytes)];
     long readBytes = 0;

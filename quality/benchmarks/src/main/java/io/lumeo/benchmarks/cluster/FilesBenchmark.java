@@ -10,8 +10,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/// Lumeo's files beside those of HDFS and MooseFS. All three are new, run from the beginning to the
-/// end, and take turns at each row.
+/// Compares Lumeo's file storage with HDFS and MooseFS. All three start empty, run throughout and
+/// alternate on each case.
 public record FilesBenchmark(Path root, Path scratch) {
   public List<BenchmarkResult> transfers() throws IOException, InterruptedException {
     return run(EnumSet.complementOf(EnumSet.of(FileBenchmarkCase.LISTING)));

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Hadoop's mini-cluster in a JVM of its own, which also has its client:
-/// `quality/benchmarks/hdfs/MiniHdfs.java` is told the name of a row, and answers with the value.
+/// Runs Hadoop's mini-cluster and its client in a separate JVM.
+/// `quality/benchmarks/hdfs/MiniHdfs.java` reads a case name and prints the result.
 final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
   private final Path sources;
   private final Path directory;

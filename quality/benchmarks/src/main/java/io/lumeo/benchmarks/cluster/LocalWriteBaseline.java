@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The ceiling: three writers at once, each with a plain file, and no network.
+/// An upper bound for write performance: three concurrent writers to local files, without a
+/// network.
 record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
   private static final int COPIES = 3;
 
@@ -31,7 +32,7 @@ record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<Volu
       close();
       return rate("--rw=write", "--bs=1M", "--fallocate=none", "--end_fsync=1");
     }
-    // Large writes have left large pages in the cache, of which each would be written whole.
+    // Large writes have left large pages in the cache, each of which would be written back in full.
     return rate(
         "--rw=randwrite",
         "--bs=4096",
@@ -50,7 +51,7 @@ record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<Volu
     }
   }
 
-  /// Requests a second that reach all three files.
+  /// Returns the rate of requests that reach all three files, per second.
   private double rate(String... options) throws IOException, InterruptedException {
     var job = new ArrayList<>(List.of(options));
     job.addAll(

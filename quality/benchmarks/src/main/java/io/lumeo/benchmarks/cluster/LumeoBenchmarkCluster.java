@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// `lumeo cluster up`, as a user starts it, but a node that is killed stays away.
+/// Runs `lumeo cluster up` as a user would, except that killed nodes are not restarted.
 final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofMillis(100);
@@ -57,7 +57,7 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
     return took;
   }
 
-  /// Its client, once it is started.
+  /// Returns the admin client. The cluster must be started.
   AdminClient admin() {
     return requireNonNull(admin);
   }
@@ -82,7 +82,8 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
     return List.of("fio", "--ioengine=nbd", "--uri=" + uri);
   }
 
-  /// The depth is made of jobs: within one job fio would send a flush before its write is done.
+  /// Uses multiple jobs for queue depth, because within one job fio would flush before the write
+  /// completes.
   @Override
   public List<String> durableWrites(int depth) {
     return List.of("--fsync=1", "--thread", "--numjobs=" + depth, "--group_reporting");
@@ -133,7 +134,7 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
             .node());
   }
 
-  /// Nobody tells the masters: the time they take to notice counts.
+  /// The masters are not notified, so the result includes failure detection.
   @Override
   public void awaitRepair(long killed) throws IOException, InterruptedException {
     await(

@@ -15,9 +15,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// The files of `lumeo cluster up`, through the client that `lumeo client` and the gateways have.
+/// The file storage of `lumeo cluster up`, accessed with the client that `lumeo client` and the
+/// gateways use.
 final class LumeoFileCluster implements FileClusterUnderTest {
-  /// So many changes at once that the masters flush their logs for large batches.
+  /// Enough concurrency for the masters to flush their logs in large batches.
   private static final int FILLERS = 256;
 
   private final LumeoBenchmarkCluster cluster;
@@ -43,7 +44,7 @@ final class LumeoFileCluster implements FileClusterUnderTest {
     files().put(path, body, sizeBytes, Map.of(), new FilePrecondition.None());
   }
 
-  /// Each upload has waited for them.
+  /// Uploads are already durable when they return.
   @Override
   public void awaitDisks() {}
 

@@ -66,7 +66,7 @@ final class MooseFsCluster implements FileClusterUnderTest {
     return Files.newInputStream(mount.resolve(path));
   }
 
-  /// One directory is made, and the master copies it.
+  /// Creates one directory and has the master copy it.
   @Override
   public void fill(String path, int count) throws IOException, InterruptedException {
     var first = Files.createDirectories(mount.resolve(path).resolve("000"));

@@ -23,27 +23,27 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// A datanode's store beside a raw file with `fdatasync`, in one process and in turns.
+/// Compares a datanode's store with a raw file and `fdatasync`, in interleaved runs in one process.
 public final class StoreBenchmark {
   private static final ExtentGeometry GEOMETRY = ExtentGeometry.STANDARD;
   private static final int WRITERS = 16;
   private static final int MIB = 1 << 20;
 
-  /// Of each writer, whose extent it is.
+  /// The mapped size of each writer's extent.
   private static final long MAPPED_BYTES = 16L * MIB;
 
   private static final int ROUNDS = 3;
 
-  /// What a write meets.
+  /// The state of a block before a write.
   private enum BlockState {
     MAPPED,
     NEW,
     SHARED
   }
 
-  /// Where writers write, each in an extent of its own.
+  /// The storage under test. Each writer has its own extent.
   private interface Subject extends Closeable {
-    /// Makes all extents that ground again.
+    /// Resets all extents to the given state.
     void prepare(BlockState ground) throws IOException;
 
     void write(int writer, long offset, MemorySegment source) throws IOException;
@@ -89,7 +89,7 @@ public final class StoreBenchmark {
     return figures;
   }
 
-  /// One round more warms up.
+  /// Runs one extra round as a warm-up.
   private BenchmarkResult measure(String what, String unit, BlockState ground, Load load)
       throws IOException, InterruptedException {
     var ours = new ArrayList<Double>();
@@ -111,7 +111,7 @@ public final class StoreBenchmark {
         new Target.None());
   }
 
-  /// Durable at its end.
+  /// Includes a final flush.
   private double stream(Subject subject) throws IOException {
     long begun = System.nanoTime();
     for (int writer = 0; writer < WRITERS; writer++) {
@@ -123,7 +123,7 @@ public final class StoreBenchmark {
     return perSecond(WRITERS * MAPPED_BYTES / MIB, begun);
   }
 
-  /// Each write of a writer goes to another block, unless they are mapped.
+  /// Unless the blocks are mapped, each write goes to a different block.
   private double flushedWrites(Subject subject, BlockState ground, int depth)
       throws IOException, InterruptedException {
     long blocks = MAPPED_BYTES / GEOMETRY.blockBytes();
@@ -195,11 +195,11 @@ public final class StoreBenchmark {
     }
   }
 
-  /// It cannot share, and overwrites instead.
+  /// A raw file, which overwrites in place because it cannot share blocks.
   private static final class Raw implements Subject {
     private final FileDevice file;
 
-    /// For flushes that run side by side, which those of a [FileDevice] do not.
+    /// Allows concurrent flushes, unlike [FileDevice].
     private final FileChannel channel;
 
     Raw(FileDevice file) throws IOException {

@@ -9,23 +9,23 @@ import java.util.List;
 interface VolumeClusterUnderTest extends Closeable {
   String name();
 
-  /// Makes it, and waits until it serves.
+  /// Creates the cluster and waits until it is ready.
   Duration start() throws IOException, InterruptedException;
 
   void create(String volume, long sizeBytes) throws IOException, InterruptedException;
 
   void delete(String volume) throws IOException, InterruptedException;
 
-  /// The command of fio, with the options by which it reaches a volume.
+  /// Returns the fio command with the options for accessing a volume.
   List<String> fio(String volume);
 
-  /// The options with which fio keeps `depth` writes under way, each until it is durable.
+  /// Returns the fio options that keep `depth` durable writes in flight.
   List<String> durableWrites(int depth);
 
-  /// Takes a snapshot by a client that is connected already.
+  /// Takes a snapshot using an already connected client.
   Duration snapshot(String volume, String snapshot) throws IOException, InterruptedException;
 
-  /// Clones a snapshot by a client that is connected already.
+  /// Clones a snapshot using an already connected client.
   Duration clone(String volume, String snapshot, String clone)
       throws IOException, InterruptedException;
 
@@ -41,9 +41,9 @@ interface VolumeClusterUnderTest extends Closeable {
   /// The process of the leading master.
   long leader() throws IOException, InterruptedException;
 
-  /// The process of the running datanode that holds the most.
+  /// Returns the PID of the running datanode with the most data.
   long fullestDatanode() throws IOException, InterruptedException;
 
-  /// Returns when all that a killed datanode held has three replicas again.
+  /// Waits until all data of a killed datanode has three replicas again.
   void awaitRepair(long killed) throws IOException, InterruptedException;
 }

@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/// The rows as jobs of fio, the same for every cluster of volumes.
+/// Runs the volume benchmark cases as fio jobs, identically for every cluster.
 final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
   static final long STREAM_BYTES = 512L << 20;
   static final long FULL_BYTES = 1L << 30;
 
-  /// How long a round of random requests lasts.
+  /// The duration of a round of random requests.
   static final String ROUND = "--runtime=2";
 
   private static final long SMALL_BYTES = 32L << 20;
@@ -87,7 +87,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return stream(volume, "write", STREAM_BYTES);
   }
 
-  /// A volume of 1 GiB that is written all over, and until the repair all that the cluster holds.
+  /// Returns a fully written 1 GiB volume, the cluster's only data until the repair case.
   private String full() throws IOException, InterruptedException {
     while (!streamed.isEmpty()) {
       cluster.delete(streamed.removeFirst());
@@ -103,7 +103,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return volume;
   }
 
-  /// MiB a second, with the flush at the end.
+  /// Returns the throughput in MiB/s, including the final flush.
   private double stream(String volume, String direction, long bytes)
       throws IOException, InterruptedException {
     return FioProcess.rateOf(
@@ -135,7 +135,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     return (System.nanoTime() - began) / 1e9;
   }
 
-  /// Three masters can lose only one, so the writers of two rows see the same death.
+  /// Three masters tolerate only one failure, so two cases share one leader kill.
   private double killLeader() throws IOException, InterruptedException {
     cluster.create("sparse", SPARSE_BYTES);
     var growing =

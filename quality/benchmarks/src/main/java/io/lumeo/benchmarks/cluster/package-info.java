@@ -1,4 +1,4 @@
-/// Benchmarks of a cluster beside Ceph, HDFS and MooseFS.
+/// Benchmarks that compare a Lumeo cluster with Ceph, HDFS and MooseFS.
 @NullMarked
 package io.lumeo.benchmarks.cluster;
 

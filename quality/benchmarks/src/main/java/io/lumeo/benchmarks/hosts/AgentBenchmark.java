@@ -13,11 +13,10 @@ import java.util.List;
 public final class AgentBenchmark {
   private static final int VOLUMES = 1000;
 
-  /// Until what it does once is done, and what it does often is compiled.
+  /// Long enough for startup work and JIT compilation of the hot paths.
   private static final Duration WARM_UP = Duration.ofSeconds(75);
 
-  /// Long enough for twenty polls, and for the whole inventory, which is read anew every five
-  /// minutes.
+  /// Long enough for twenty polls and a full inventory, which is refreshed every five minutes.
   private static final Duration MEASURED = Duration.ofMinutes(5);
 
   private AgentBenchmark() {}

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// `lumeo agent` on a host of recorded answers.
+/// Runs `lumeo agent` on a host that replays recorded output.
 final class AgentUnderTest implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(100);
@@ -72,7 +72,7 @@ final class AgentUnderTest implements AutoCloseable {
     return configuration;
   }
 
-  /// Waits until so many hosts have answered it.
+  /// Waits until `count` hosts have responded to the agent.
   void awaitHosts(int count) throws IOException, InterruptedException {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (hostsUp() < count) {
@@ -84,8 +84,8 @@ final class AgentUnderTest implements AutoCloseable {
     }
   }
 
-  /// How long ago the last host that it came to know was looked at: its page, made once for each
-  /// poll, may tell so late.
+  /// Returns the age of the most recently discovered host's inventory. The metrics page is rendered
+  /// once per poll and may lag by that much.
   double secondsSinceNewestInventory() throws IOException, InterruptedException {
     var page = page();
     return youngest(page, "lumeo_scrape_age_seconds")
@@ -104,7 +104,7 @@ final class AgentUnderTest implements AutoCloseable {
     return page().stream().filter(line -> line.matches("lumeo_host_up\\{.*} 1(\\.0)?")).count();
   }
 
-  /// Its page for Prometheus; nothing while it is not served yet.
+  /// Returns the Prometheus metrics page, or an empty list if it is not served yet.
   private List<String> page() throws IOException, InterruptedException {
     try {
       var answer = http.send(HttpRequest.newBuilder(metrics).build(), BodyHandlers.ofString());

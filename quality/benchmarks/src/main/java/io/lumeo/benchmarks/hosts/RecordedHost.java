@@ -10,15 +10,15 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A host with as many volumes as wanted, on a machine that need not have one: for whatever is
-/// started on it, `lvm`, `dmsetup`, `findmnt` and `/proc/diskstats` say what was recorded, at once,
-/// and every volume is a real ext4 that the machine's own `blkid` reads.
+/// Simulates a host with any number of volumes. `lvm`, `dmsetup`, `findmnt` and `/proc/diskstats`
+/// return recorded output immediately, and every volume is a real ext4 image that the real `blkid`
+/// reads.
 ///
-/// That is so in a mount namespace of its own: the programs lie over `/usr/local/sbin`, which is
-/// first on the path of all that Lumeo runs, and the volumes over `/dev`. It takes root's rights.
+/// In a separate mount namespace, the stubs are mounted over `/usr/local/sbin`, which is first on
+/// Lumeo's command path, and the volumes over `/dev`. Needs root.
 ///
-/// @param directory where the recordings are
-/// @param volumes how many there are, pools not counted
+/// @param directory the directory of the recordings
+/// @param volumes the number of volumes, excluding pools
 record RecordedHost(Path directory, int volumes) {
   private static final String ENTER =
       """
@@ -32,7 +32,7 @@ record RecordedHost(Path directory, int volumes) {
       exec "$@"
       """;
 
-  /// Writes the recordings of a host with so many volumes into a directory that is not there yet.
+  /// Writes the recordings for the given number of volumes to a new directory.
   static RecordedHost create(Path directory, int volumes) throws IOException, InterruptedException {
     checkRights();
     var host = new RecordedHost(directory, volumes);
@@ -50,7 +50,7 @@ record RecordedHost(Path directory, int volumes) {
     }
   }
 
-  /// They are one file system under many names.
+  /// All devices are aliases of one file system.
   private void makeDevices(List<String> paths) throws IOException, InterruptedException {
     var image = directory.resolve("ext4");
     BenchmarkSubprocess.run("truncate", "--size=10G", image.toString());
@@ -110,12 +110,12 @@ record RecordedHost(Path directory, int volumes) {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /// What is started on it finds the hosts of this configuration of `ssh`.
+  /// Installs an `ssh` configuration for the processes started on this host.
   void configureSsh(String configuration) throws IOException {
     Files.writeString(directory.resolve("ssh_config"), configuration);
   }
 
-  /// The command that runs a command on it, in the same process.
+  /// Wraps a command so that it runs on this host, in the same process.
   List<String> on(String... command) {
     var all = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", ENTER, "sh"));
     all.add(directory.toString());
@@ -123,7 +123,7 @@ record RecordedHost(Path directory, int volumes) {
     return List.copyOf(all);
   }
 
-  /// Makes sure that the program under test sees what was recorded.
+  /// Verifies that the program under test sees the recorded data.
   void check(Path lumeo) throws IOException, InterruptedException {
     var said = BenchmarkSubprocess.run(on(lumeo.toString(), "host", "usage", "--output=json"));
     var seen = said.split("\"uuid\"", -1).length - 1;

@@ -61,7 +61,7 @@ public final class SnapshotTransferBenchmark {
       for (int round = -1; round < ROUNDS; round++) {
         var our = mibPerSecond(() -> transfer(one, other));
         var their = mibPerSecond(() -> pipe(hosts, sockets, options));
-        if (round >= 0) { // the first has made the connections
+        if (round >= 0) { // the first round establishes the connections
           ours.add(our);
           theirs.add(their);
         }
@@ -99,7 +99,7 @@ public final class SnapshotTransferBenchmark {
     return List.of("dd", "of=" + to, "bs=1048576", "iflag=fullblock", "status=none");
   }
 
-  /// As the driver of LVM does it, piece by piece.
+  /// Transfers in chunks, as the LVM driver does.
   private void transfer(CommandRunner one, CommandRunner other)
       throws IOException, InterruptedException {
     var read = Pipe.open();
@@ -153,7 +153,7 @@ public final class SnapshotTransferBenchmark {
     }
   }
 
-  /// Over connections that are there already, as ours.
+  /// Reuses established connections, as Lumeo does.
   private void pipe(List<String> hosts, Path sockets, List<String> options)
       throws IOException, InterruptedException {
     var ssh = "ssh -T -x %s -o ControlPath='%s/%%C' ".formatted(String.join(" ", options), sockets);

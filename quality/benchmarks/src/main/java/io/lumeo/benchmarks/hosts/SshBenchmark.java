@@ -67,7 +67,8 @@ public final class SshBenchmark {
     return (System.nanoTime() - began) / 1e9;
   }
 
-  /// As often as is usual: a poll of those that are known takes from those that are not yet.
+  /// Uses the default poll interval, because polling known hosts delays the discovery of the
+  /// others.
   private static String settings(List<String> hosts) {
     return hosts.stream()
         .map("  - name: %1$s\n    kind: lvm\n    ssh: %1$s\n"::formatted)

@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Hosts behind `ssh`: several real `sshd` on this machine, and of each many addresses, so that
-/// every host has a connection of its own. All answer as one recorded host does.
+/// Simulates SSH hosts with several local `sshd` processes. Each listens on many addresses, so that
+/// every host has its own connection. All replay the same recorded host.
 final class SshServers implements AutoCloseable {
-  /// None listens on more than sixteen addresses.
+  /// An `sshd` listens on at most sixteen addresses.
   private static final int SERVERS = 10;
 
   private final List<BenchmarkSubprocess> servers = new ArrayList<>();
@@ -26,7 +26,7 @@ final class SshServers implements AutoCloseable {
     this.hosts = hosts;
   }
 
-  /// Starts them, with keys of their own, and lets what runs on the recorded host know them.
+  /// Starts the servers with new keys and makes them known to the recorded host.
   static SshServers start(RecordedHost host, int hosts) throws IOException, InterruptedException {
     var servers = new SshServers(Files.createDirectory(host.directory().resolve("ssh")), hosts);
     try {
@@ -64,9 +64,9 @@ final class SshServers implements AutoCloseable {
     }
   }
 
-  /// One server, as its host would have it, but for what keeps ten hosts from connecting to it at
-  /// the same moment, and for the start-up files of whoever runs this: with SHLVL set bash takes
-  /// itself for a nested shell and reads none. They may take longer than all that is measured.
+  /// Starts one server with default settings, except that it accepts ten simultaneous connections
+  /// and skips shell startup files, which could dominate the measurement. With SHLVL set, bash
+  /// assumes that it is nested and reads none.
   private BenchmarkSubprocess start(RecordedHost host, int server, int port)
       throws IOException, InterruptedException {
     var configuration = directory.resolve("sshd_config." + server);
@@ -126,7 +126,7 @@ final class SshServers implements AutoCloseable {
         .formatted(directory);
   }
 
-  /// What `ssh` calls the hosts.
+  /// Returns the SSH host names.
   List<String> names() {
     return IntStream.range(0, hosts).mapToObj(SshServers::name).toList();
   }

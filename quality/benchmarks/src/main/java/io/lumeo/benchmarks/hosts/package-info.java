@@ -1,4 +1,4 @@
-/// Benchmarks of the management of hosts.
+/// Host management benchmarks.
 @NullMarked
 package io.lumeo.benchmarks.hosts;
 

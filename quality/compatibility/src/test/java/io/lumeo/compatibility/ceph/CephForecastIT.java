@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The forecast and the report of a pool of Ceph, by the recorded answers of a real one.
+/// Tests the forecast and report for a Ceph pool, using output recorded from a real cluster.
 @Tag("ceph")
 @Tag("agent")
 class CephForecastIT {
@@ -89,7 +89,7 @@ class CephForecastIT {
               new SecretReader(_ -> Optional.empty()),
               time,
               () -> configuration);
-      AgentMonitoring.open(agent, "test").close(); // leaves the state of an agent that has run
+      AgentMonitoring.open(agent, "test").close(); // initializes the agent state
       grow(TimeSeriesStore.open(database), pool, tenant);
       var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
 
@@ -108,7 +108,7 @@ class CephForecastIT {
     }
   }
 
-  /// In two weeks to half of its quota.
+  /// Records growth to half of the quota over two weeks.
   private static void grow(TimeSeriesStore samples, Pool pool, Pool namespace) {
     var repeated = new SeriesKey("big", namespace.uuid(), SeriesMetric.DATA_USED);
     var key = new SeriesKey("big", pool.uuid(), SeriesMetric.DATA_USED);

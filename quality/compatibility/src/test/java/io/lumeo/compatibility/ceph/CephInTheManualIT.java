@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the manual's page on Ceph, on a host that is a client of a real one.
+/// Runs the manual's Ceph page against a real Ceph cluster.
 @Nightly
 @Tag("docs")
 @Tag("ceph")

@@ -83,7 +83,7 @@ class OperationsOnCephIT extends OperationsSuite {
     private static final int BLOCK = 64 << 10;
     private static final int BUSY_BLOCKS = 48;
 
-    /// Leaves the processor to the suite.
+    /// Leaves CPU time for the suite.
     private static final Duration BETWEEN_WRITES = Duration.ofMillis(200);
 
     private final CephTestCluster rig;
@@ -99,7 +99,7 @@ class OperationsOnCephIT extends OperationsSuite {
       system = system(rig.commands());
       rig.ceph("osd", "pool", "set-quota", CephTestCluster.POOL, "max_bytes", 512 * MIB);
       rig.rbd("create", "foreign", "--size", "16M");
-      // No policy lets a pool grow that is less than 1 % full.
+      // No policy extends a pool that is less than 1% full.
       qemuIo("rbd/foreign", "write -P 1 0 8M");
       var pool = system.inventory().pool(CephTestCluster.POOL).orElseThrow().uuid();
       for (var name : List.of("busy", "quiet")) {
@@ -152,7 +152,7 @@ class OperationsOnCephIT extends OperationsSuite {
           .expectSuccess();
     }
 
-    /// Returns what each block holds in the end.
+    /// Returns the final content of each block.
     private byte[] keepWriting() throws IOException, InterruptedException {
       var written = new byte[BUSY_BLOCKS];
       try (var device =

@@ -4,7 +4,7 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import org.junit.jupiter.api.Tag;
 
-/// The same on Debian 13's Ceph 18: its daemons and its programs.
+/// Runs the operations suite with the daemons and tools of Debian 13's Ceph 18.
 @Nightly
 @Tag("ceph")
 @Tag("policies")

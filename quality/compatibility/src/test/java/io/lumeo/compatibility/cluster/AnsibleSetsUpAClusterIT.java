@@ -19,18 +19,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Debian's Ansible runs our playbook over ssh on three new Debians with systemd. Needs root.
+/// Runs the playbook with Debian's Ansible over SSH on three fresh Debian systems with systemd.
+/// Needs root.
 ///
-/// The package is made of this build, unless `-Dlumeo.package=` names one.
+/// The package comes from this build unless `-Dlumeo.package=` specifies one.
 @Nightly
-@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
 @Tag("packaging")
 class AnsibleSetsUpAClusterIT {
   private static final Path GIVEN = RepositoryPaths.path(Path.of("packaging/ansible"));
   private static final List<String> NAMES = List.of("one", "two", "three");
   private static final String ADMIN = "/var/lib/lumeofs-admin";
 
-  /// How every token begins.
+  /// The prefix of every token.
   private static final String TOKEN = "lumeofs1-";
 
   @TempDir Path directory;
@@ -91,7 +92,7 @@ class AnsibleSetsUpAClusterIT {
         .run("--inventory", inventory, GIVEN.resolve("lumeofs.yaml"));
   }
 
-  /// Returns the example of an inventory, with their addresses.
+  /// Boots the machines and returns the example inventory with their addresses.
   private Path bootMachines() throws IOException {
     var inventory =
         Files.readString(GIVEN.resolve("inventory.example.yaml"))

@@ -46,7 +46,7 @@ class BackupScriptsIT {
     return Files.createFile(Files.createDirectories(directory.resolve("metadata")).resolve(name));
   }
 
-  /// Gives the exit code.
+  /// Returns the exit code.
   private int backUp(InProcessCluster cluster) throws IOException, InterruptedException {
     var root = RepositoryPaths.root();
     var script =

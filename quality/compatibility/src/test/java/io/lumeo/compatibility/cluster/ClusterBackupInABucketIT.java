@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// One cluster is backed up to the S3 of another, over TLS, loses all, and is restored from there.
+/// Backs up a cluster to another cluster's S3 API over TLS, destroys it and restores it.
 @Nightly
 @Tag("backup")
 @Tag("copies")

@@ -13,20 +13,20 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 
-/// Chooses a fault for a [ClusterOnMachines], causes it, and ends it. No fault destroys a disk, so
-/// none may cost a flushed write.
+/// Injects and clears random faults in a [ClusterOnMachines]. No fault destroys a disk, so no
+/// flushed write may be lost.
 final class ClusterFaultInjector {
   enum Kind {
     KILL,
     PAUSE,
     ISOLATE,
-    /// A victim and some others lose each other's packets, perhaps in one direction only.
+    /// Drops packets between a victim and some other nodes, possibly in one direction only.
     CUT_LINKS,
     FULL_DISK,
     POWER_CUT
   }
 
-  /// Ends a fault.
+  /// Clears a fault.
   interface Remedy {
     void apply() throws IOException;
   }
@@ -43,7 +43,7 @@ final class ClusterFaultInjector {
     this.random = random;
   }
 
-  /// Causes one fault, or two on different nodes, or cuts the power of all.
+  /// Injects one fault, two faults on different nodes, or a cluster-wide power failure.
   Remedy strike(boolean everything) throws IOException {
     if (everything) {
       return cause(Kind.POWER_CUT, cluster.nodes());
@@ -61,7 +61,7 @@ final class ClusterFaultInjector {
     };
   }
 
-  /// Takes one node away, which a whole cluster must ride out.
+  /// Makes one node unavailable, which a healthy cluster must tolerate.
   Remedy takeAway(String node) throws IOException {
     var kinds = List.of(Kind.KILL, Kind.PAUSE, Kind.ISOLATE);
     return cause(kinds.get(random.nextInt(kinds.size())), List.of(node));
@@ -71,7 +71,7 @@ final class ClusterFaultInjector {
     return counts;
   }
 
-  /// As cards are drawn, so that even a short run has every kind.
+  /// Draws without replacement, so that even a short run covers every kind.
   private Kind nextKind() {
     if (deck.isEmpty()) {
       var kinds = Arrays.asList(Kind.values());
@@ -81,7 +81,7 @@ final class ClusterFaultInjector {
     return deck.pop();
   }
 
-  /// Mostly one that has work: a datanode, the leader, or the gateway with the lease.
+  /// Prefers an active node: a datanode, the leader or the gateway that holds the lease.
   private String victim() {
     int role = random.nextInt(4);
     var nodes = cluster.nodes(role == 0 ? "master" : role == 1 ? "gateway" : "datanode");
@@ -99,7 +99,7 @@ final class ClusterFaultInjector {
               .findFirst()
               .orElse(any);
     } catch (IOException _) {
-      return any; // there is no leader to ask just now
+      return any; // there is currently no leader
     }
   }
 

@@ -20,9 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The web console in a real browser before a real cluster. What is looked at and done there is in
-/// `app/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
-/// anew.
+/// Tests the web console in a real browser against a real cluster. The scenarios are in
+/// `app/console/src/test/browser/cluster`. `-Drewrite=true` regenerates the manual's screenshot.
 @Nightly
 @Order(8)
 @Tag("console")

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// Runs the pages on the nodes' API, whose profiles the real `pprof` reads, and on daily care. Each
-/// starts nine processes.
+/// Runs the pages on the node API (using the real `pprof`) and on daily maintenance. Each starts
+/// nine processes.
 @Nightly
 @Tag("api")
 @Tag("docs")

@@ -26,8 +26,8 @@ import java.util.TreeMap;
 final class ClusterOnMachines implements AutoCloseable {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
 
-  /// On a machine so busy that processes stand still for seconds, masters keep no leader without
-  /// it.
+  /// Overrides the election timeout, which a stable leader needs on machines where processes stall
+  /// for seconds.
   private static final Integer ELECTION_MILLIS = Integer.getInteger("election");
 
   private final NamespaceMachines machines;
@@ -35,9 +35,9 @@ final class ClusterOnMachines implements AutoCloseable {
   private final Path logs;
   private ProcessCluster processes;
 
-  /// Starts nothing yet, so that [#close] tidies up after a start that fails.
+  /// Starts nothing yet, so that [#close] can clean up after a failed start.
   ///
-  /// @param logs the directory for what the processes have said
+  /// @param logs the directory for process logs
   ClusterOnMachines(Path dir, Path logs) {
     this.machines = new NamespaceMachines(dir);
     this.logs = logs;
@@ -75,7 +75,7 @@ final class ClusterOnMachines implements AutoCloseable {
     return hosts.get(node);
   }
 
-  /// The `host:port` of a node's requests.
+  /// Returns the `host:port` on which a node accepts requests.
   String endpoint(String node) {
     return processes.layout().node(node).endpoint();
   }
@@ -109,7 +109,7 @@ final class ClusterOnMachines implements AutoCloseable {
     return processes.layout().directory();
   }
 
-  /// `kill -9` of all at one instant.
+  /// Kills the nodes simultaneously with SIGKILL.
   void kill(List<String> nodes) {
     processes.kill(nodes);
   }
@@ -118,7 +118,7 @@ final class ClusterOnMachines implements AutoCloseable {
     processes.signal(nodes, signal);
   }
 
-  /// No fault here is a reason for a process to end by itself.
+  /// No injected fault should make a process exit on its own.
   void assertAllRun() {
     processes.assertAllRun();
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The nodes of a cluster as operators meet them: by names, signals, logs and metrics.
+/// Tests the operator interface of cluster nodes: process names, signals, logs and metrics.
 @Tag("node")
 @Tag("api")
 @Tag("bin")
@@ -56,7 +56,7 @@ class ClusterProcessesIT {
                 .run("-fsS", "http://%s/metrics".formatted(node.endpoint()))
                 .expectSuccess();
         var page = Files.writeString(directory.resolve("metrics"), metrics.stdout());
-        // Operators know some names that its linter dislikes.
+        // The linter objects to some names that operators rely on.
         assertThat(
                 ExternalTool.named("sh")
                     .run("-c", "promtool check metrics <\"$0\" 2>&1", page)
@@ -91,8 +91,8 @@ class ClusterProcessesIT {
     }
   }
 
-  /// Twice, by the rule of the package. Only the directory, the user and systemd are the test's
-  /// own.
+  /// Rotates twice with the packaged rule. Only the directory, the user and systemd are
+  /// substituted.
   private void rotateWhileItLogs(String address, long pid) throws IOException {
     var log = directory.resolve("logs/datanode-1.log");
     var rule =
@@ -168,7 +168,7 @@ class ClusterProcessesIT {
     return children;
   }
 
-  /// An orphan that has ended stays a zombie where nobody collects it.
+  /// An exited orphan remains a zombie if no process reaps it.
   private static boolean runs(ProcessHandle process) {
     return process.isAlive() && process.info().command().isPresent();
   }

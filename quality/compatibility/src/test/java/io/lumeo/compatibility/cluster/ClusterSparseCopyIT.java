@@ -8,7 +8,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Copies by block status, of a cluster's volumes that share their extents, while nodes die.
+/// Tests sparse copies based on block status, on cluster volumes with shared extents, while nodes
+/// are killed.
 @Nightly
 @Tag("gateway")
 @Tag("node")

@@ -32,13 +32,15 @@ public class ClusterTutorialIT {
   public static final String PAGE = "docs/tutorials/first-cluster.md";
   private static final String UP = "lumeo cluster up cluster";
 
-  /// On a starved machine replicas lag and are struck, and the datanode might have the only one.
+  /// On an overloaded machine lagging replicas are evicted, and the datanode might hold the only
+  /// remaining one.
   private static final String BEFORE_THE_KILLS =
       """
       until [ "$(lumeo cluster status --output json | jq .healing.degraded)" -eq 0 ]; do sleep 1; done
       """;
 
-  /// The writer has synced a line when it adds the next. Operators search the logs for the words.
+  /// The writer syncs each line before adding the next. Operators search the logs for these
+  /// messages.
   private static final String AFTER_THE_KILLS =
       """
       lines=$(wc -l <times)

@@ -36,20 +36,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo cluster upgrade --all` on real processes under load.
 @Nightly
-@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
 @Tag("network")
 @Tag("metadata")
 @Tag("cli")
 @Tag("service")
 class ClusterUpgradeIT {
-  /// Between the steps of the client, which shares its processors with ten processes.
+  /// The pause between steps of the client, which shares its CPUs with ten processes.
   private static final Duration PACE = Duration.ofMillis(50);
 
   private interface Step {
     void run() throws IOException;
   }
 
-  /// The nodes' logs are in it.
+  /// Contains the node logs.
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
@@ -115,7 +115,7 @@ class ClusterUpgradeIT {
     return plan;
   }
 
-  /// Returns when the process has ended. The supervisor starts the next.
+  /// Waits for the process to exit. The supervisor restarts it.
   private void stop(RollingUpgrade.UpgradeStep step) {
     var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
     var pid = cluster().resolve(step.node()).resolve("pid");
@@ -135,7 +135,7 @@ class ClusterUpgradeIT {
         });
   }
 
-  /// Does `work` in another thread, and meanwhile one step after the other.
+  /// Runs `work` on another thread and repeats `step` until it finishes.
   private static <T> T during(Callable<T> work, Step step) throws Exception {
     var upgrade = new FutureTask<>(work);
     Thread.ofPlatform().daemon().start(upgrade);

@@ -27,13 +27,13 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// The volumes of a real cluster with one gateway, however its nodes run.
 abstract class ClusterVolumes implements ServedVolumes {
-  /// Longer than usual, or on a busy machine one election follows another.
+  /// Longer than the default, to avoid repeated elections on a busy machine.
   static final int ELECTION_MILLIS = 2000;
 
   static final int REPLICAS = 3;
   private static final Duration ATTEMPT = Duration.ofSeconds(30);
 
-  /// Makes such a cluster, and starts nothing.
+  /// Creates the cluster layout without starting any node.
   static LocalCluster layOut(Path directory, int masters, int datanodes) throws IOException {
     var shape =
         new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
@@ -49,7 +49,7 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   abstract AdminClient admin();
 
-  /// Asks until a leader answers.
+  /// Retries until a leader responds.
   <R extends Record> R call(AdminRequest<R> request) throws IOException {
     return admin().call(request, ATTEMPT, TestTimeouts.HANG);
   }
@@ -93,8 +93,8 @@ abstract class ClusterVolumes implements ServedVolumes {
             info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
   }
 
-  /// A snapshot is refused if a busy machine takes too long to flush, and a gateway gives a lease
-  /// back a moment after its client has gone.
+  /// Retries, because a slow flush can fail a snapshot and a gateway releases its lease shortly
+  /// after the client disconnects.
   void submit(ClusterVolumeChange change) {
     var request = new AdminRequest.Submit(newUuid(), change);
     var passing = List.of(ClusterException.Code.REFUSED, ClusterException.Code.BUSY);
@@ -109,7 +109,7 @@ abstract class ClusterVolumes implements ServedVolumes {
     return ExtentGeometry.STANDARD.blockBytes();
   }
 
-  /// As the datanodes tell it. The masters' figure follows later.
+  /// Queries the datanodes, because the masters' value lags.
   @Override
   public long mappedBytes(String volume) throws IOException {
     var bytes = new AtomicLong();

@@ -20,12 +20,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// A cluster of real processes for the tests of one class. In the middle of a client's work a
-/// datanode and the leading master get `kill -9`; they are started again when the work has gone on
-/// without them.
+/// A cluster of real processes shared by a test class. A datanode and the leader get `kill -9`
+/// during a client's work and are restarted after the client has made progress without them.
 ///
-/// Work is measured in bytes over NBD, and a [UnixSocketRelay] holds the client while they are
-/// killed. So however the machine is loaded, the work cannot be over before the outage begins.
+/// Progress is measured in NBD bytes, and a [UnixSocketRelay] pauses the client during the kill, so
+/// the work cannot finish before the outage regardless of load.
 final class ClusterWithOutages implements AfterAllCallback {
   private static final int MASTERS = 3;
   private static final long NEVER = Long.MAX_VALUE;
@@ -36,14 +35,14 @@ final class ClusterWithOutages implements AfterAllCallback {
   private ProcessCluster processes;
   private final AtomicInteger caused = new AtomicInteger();
 
-  /// @param spacingBytes the work before an outage, and during it
+  /// @param spacingBytes the bytes transferred before an outage, and again during it
   ClusterWithOutages(int mostInATest, long spacingBytes) {
     this.mostInATest = mostInATest;
     this.spacingBytes = spacingBytes;
   }
 
-  /// The cluster for one test; the first starts it. Closing waits until it is whole again, and
-  /// deletes all volumes.
+  /// Returns the cluster for one test, starting it on first use. Closing waits until it is healthy
+  /// and deletes all volumes.
   ServedVolumes serve() throws IOException {
     if (directory == null) {
       directory = Files.createTempDirectory("lumeo-outages-");
@@ -96,7 +95,7 @@ final class ClusterWithOutages implements AfterAllCallback {
       super.createVolume(name, sizeBytes);
     }
 
-    /// It is counted over all replicas.
+    /// The reported value covers all replicas.
     @Override
     public long exclusiveBytes(String volume) throws IOException {
       awaitEndOfOutage();
@@ -124,7 +123,7 @@ final class ClusterWithOutages implements AfterAllCallback {
       killed.completeAsync(() -> kill(pass), Runnable::run).join();
     }
 
-    /// The datanode is frozen first, so that it dies owing the answer to what it is sent now.
+    /// Freezes the datanode first, so that it dies with requests in flight.
     private List<String> kill(Runnable pass) {
       var datanode = "datanode-" + (1 + caused.get() % REPLICAS);
       var victims = List.of(datanode, leader());

@@ -13,16 +13,16 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/// Two whole data blocks on both sides of the border between two extents, which one client writes
-/// in one request and then trims or zeroes, in turn. So its writes are cut into pieces, need space,
-/// and go past the stores' logs.
+/// Two full data blocks that straddle an extent boundary. One client alternately writes them in a
+/// single request and trims or zeroes them, so the writes are split, allocate space and bypass the
+/// store logs.
 ///
-/// A large change is atomic for 4 KiB at best. Some such blocks, the *probes*, are therefore each a
-/// register of the [RegisterHistory]. A zeroing has a value of its own there, and zeroes that are
-/// read count as the value of the last one. That demands of a zeroing that has failed what a disk
-/// promises too: it does not take effect after a later write.
+/// A large change is atomic only per 4 KiB at best, so selected 4 KiB blocks, the *probes*, are
+/// separate registers in the [RegisterHistory]. Each zeroing has its own value there, and a read of
+/// zeroes counts as the latest zeroing. As on a disk, a failed zeroing must therefore not take
+/// effect after a later write.
 ///
-/// Only the owner may change it; any thread may tell what it has read.
+/// Only the owner may modify the range; any thread may record reads.
 final class CrossExtentRange {
   static final int PROBES = 6;
 
@@ -32,33 +32,33 @@ final class CrossExtentRange {
   private final int firstProbe;
   private final long start;
 
-  /// Their values, by a time between their invocation and their request.
+  /// The values of the zeroings, keyed by a time between invocation and sending.
   private final NavigableMap<Long, Long> zeroings = new ConcurrentSkipListMap<>(Map.of(0L, 0L));
 
   private final AtomicLong durableChanges = new AtomicLong();
 
-  /// @param firstProbe the number of the first of its blocks in the history
-  /// @param extent the one that has its second half
+  /// @param firstProbe the history index of the first probe
+  /// @param extent the extent that contains the second half
   CrossExtentRange(RegisterHistory history, int firstProbe, int extent) {
     this.history = history;
     this.firstProbe = firstProbe;
     this.start = extent * ExtentGeometry.STANDARD.extentBytes() - BYTES / 2;
   }
 
-  /// Where a probe lies in the volume: they are spread from the first 4 KiB to the last.
+  /// Returns a probe's volume offset. Probes are spread from the first 4 KiB to the last.
   long offset(int probe) {
     int last = BYTES / RegisterClients.BLOCK_BYTES - 1;
     return start + (probe - firstProbe) * last / (PROBES - 1) * (long) RegisterClients.BLOCK_BYTES;
   }
 
-  /// Writes and zeroings.
+  /// Returns the number of durable writes and zeroings.
   long durableChanges() {
     return durableChanges.get();
   }
 
-  /// Writes it or zeroes it, whichever is due, and flushes.
+  /// Writes or zeroes the range, whichever is next, and flushes.
   ///
-  /// @param value one that was never used
+  /// @param value a previously unused value
   void change(NbdClient client, long value, Random random) throws IOException {
     var pending = probes().mapToObj(probe -> history.write(probe, value)).toList();
     try {
@@ -77,8 +77,8 @@ final class CrossExtentRange {
     durableChanges.incrementAndGet();
   }
 
-  /// Adds a read to the history, unless it shows zeroes and a zeroing has begun meanwhile: nobody
-  /// can tell which one it has seen.
+  /// Records a read, unless it returned zeroes while a new zeroing started, which makes its value
+  /// ambiguous.
   void readBetween(long invoked, long completed, int probe, long value) {
     var zeroing = zeroings.floorEntry(completed);
     if (value != 0) {
@@ -88,7 +88,7 @@ final class CrossExtentRange {
     }
   }
 
-  /// NBD promises nothing of a trim, but a cluster zeroes the whole data blocks in it.
+  /// NBD guarantees nothing after a trim, but a cluster zeroes the fully covered data blocks.
   private void zero(NbdClient client, Random random) throws IOException {
     switch (random.nextInt(4)) {
       case 0 -> client.writeZeroes(start, BYTES, ZeroMode.KEEP_ALLOCATED);

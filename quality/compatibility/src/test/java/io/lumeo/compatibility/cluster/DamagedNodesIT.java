@@ -31,9 +31,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A bit of any file of one node is flipped, or the file is deleted. Nothing wrong is returned, by
-/// the volume or by any replica, and the cluster becomes whole again: by itself, unless the node
-/// has lost the means to prove who it is.
+/// Flips a bit in, or deletes, each file of a node. Neither the volume nor any replica may return
+/// wrong data, and the cluster must recover, automatically unless the node has lost its
+/// credentials.
 @Tag("consensus")
 @Tag("network")
 @Tag("store")
@@ -66,14 +66,14 @@ class DamagedNodesIT {
   @Test
   void dataThatRotsWhileADatanodeRunsIsFoundAndRepaired() throws IOException {
     try (var cluster = filled(1)) {
-      restart(cluster, DATANODE); // moves the data from the log to its place
+      restart(cluster, DATANODE); // moves the data from the log to its final location
       var block = requireNonNull(contents.get("volume")).getFirst();
       assertThat(FileCorruption.flipWithin(store(cluster).resolve("store.data"), block))
           .isPositive();
 
       expectWhole(cluster);
 
-      restart(cluster, DATANODE); // so it was no cache that answered
+      restart(cluster, DATANODE); // so the read was not served from a cache
       expectWhole(cluster);
     }
   }
@@ -115,7 +115,8 @@ class DamagedNodesIT {
     }
   }
 
-  /// Takes them in turn, so that in the end all that is known has passed through mended ones.
+  /// Damages the masters in rotation, so that all metadata eventually passes through repaired
+  /// masters.
   private void damageMasters(String wanted) throws IOException {
     try (var cluster = filled(MASTERS.size())) {
       var done = new TreeSet<String>();
@@ -126,7 +127,7 @@ class DamagedNodesIT {
     }
   }
 
-  /// Stops the node, does the next damage that is wanted and not yet done, and starts it again.
+  /// Stops the node, applies the next selected damage and restarts it.
   ///
   /// @return false if none was left
   private boolean damageOneFile(ServedCluster cluster, String name, String wanted, Set<String> done)
@@ -211,7 +212,7 @@ class DamagedNodesIT {
     }
   }
 
-  /// A replica may fail until it is mended; a wrong byte fails the test at once.
+  /// A replica may fail until it is repaired; wrong data fails the test immediately.
   private boolean allReplicasAnswer(ServedCluster cluster) throws IOException {
     for (var volume : contents.entrySet()) {
       for (var extent :
@@ -247,8 +248,8 @@ class DamagedNodesIT {
     return cluster.nodes().layout().node(DATANODE).dataDirectory().resolve("disk-1");
   }
 
-  /// Without what was set aside. The last names come first, for a master's list of first members is
-  /// not made again.
+  /// Lists the files except quarantined ones, in reverse name order because a master's initial
+  /// member list is not recreated.
   private static List<Path> files(Path root) throws IOException {
     try (var files = Files.walk(root)) {
       return files

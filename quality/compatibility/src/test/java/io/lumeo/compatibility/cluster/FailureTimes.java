@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// How long after a failure each step of the recovery came, in several runs. Not thread-safe.
+/// Collects the time from a failure to each recovery step over several runs. Not thread-safe.
 final class FailureTimes {
-  /// The last cells of a row of the manual's table: runs, least, median and most.
+  /// Matches the last cells of a row in the manual's table: runs, minimum, median and maximum.
   private static final Pattern FIGURES = Pattern.compile("(?m)\\| \\d+( \\| \\d+\\.\\d+){3} \\|$");
 
   /// The rows of the manual's table, in its order.
@@ -39,7 +39,7 @@ final class FailureTimes {
 
   private final Map<Step, List<Duration>> times = new EnumMap<>(Step.class);
 
-  /// Notes that a step has come now.
+  /// Records that a step has just completed.
   ///
   /// @param sinceNanos the [System#nanoTime] of its cause
   void note(Step step, long sinceNanos) {
@@ -48,7 +48,7 @@ final class FailureTimes {
         .add(Duration.ofNanos(System.nanoTime() - sinceNanos));
   }
 
-  /// The page with these figures in its table. Its words stay, in whatever language.
+  /// Returns the page with updated numbers in its table. The text is preserved in any language.
   String putInto(Path page) throws IOException {
     var text = Files.readString(page);
     assertThat(FIGURES.matcher(text).results())

@@ -34,11 +34,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Measures the times that the manual promises after failures, on real processes. It fails if a
-/// step of a recovery does not come or a write is lost, and never for a time. Needs root.
+/// Measures the recovery times documented in the manual, on real processes. Fails if a recovery
+/// step is missing or a write is lost, but never on timing. Needs root.
 ///
-/// `-Druns=N` repeats each failure. With `-Drewrite=true`, as in `./dev times`, the figures go into
-/// the manual. The logs of the nodes stay in `target/times`.
+/// `-Druns=N` repeats each failure. `-Drewrite=true`, as in `./dev times`, writes the results to
+/// the manual. Node logs are kept in `target/times`.
 @Nightly
 @Tag("node")
 class FailureTimesIT {
@@ -46,7 +46,7 @@ class FailureTimesIT {
   private static final List<String> PAGES =
       List.of("docs/how-to/cluster.md", "docs/zh-CN/how-to/cluster.md");
 
-  /// Each time that is read from a status is late by up to this.
+  /// The poll interval, which bounds the error of times derived from the status.
   private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
 
   private static final long EXTENT_BYTES = ExtentGeometry.STANDARD.extentBytes();
@@ -74,7 +74,7 @@ class FailureTimesIT {
   }
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void everyFailureIsOvercome(@TempDir Path dir) throws IOException {
     cluster = new ClusterOnMachines(dir, Files.createDirectories(Path.of("target", "times")));
     cluster.start(dir);
@@ -128,7 +128,8 @@ class FailureTimesIT {
     }
   }
 
-  /// The first and the last take turns. They share a zone, so nothing is moved back afterwards.
+  /// Alternates between the first and last datanodes. They share a zone, so no data moves back
+  /// afterwards.
   private void killADatanode(int run) throws IOException {
     var datanodes = cluster.nodes("datanode");
     var victim = run % 2 == 0 ? datanodes.getFirst() : datanodes.getLast();
@@ -150,7 +151,7 @@ class FailureTimesIT {
 
     cluster.start(victim);
     cluster.awaitWhole();
-    // Or the next repair would find most blocks there already.
+    // Otherwise the next repair would find most blocks already in place.
     cluster.awaitThat(
         () -> assertThat(datanode(victim).space().usedBytes()).isLessThan(EXTENT_BYTES / 4));
   }
@@ -236,15 +237,15 @@ class FailureTimesIT {
     cluster.awaitWhole();
   }
 
-  /// Returns the [System#nanoTime] just before.
+  /// Returns the [System#nanoTime] just before the kill.
   private long kill(List<String> nodes) {
     long before = System.nanoTime();
     cluster.kill(nodes);
     return before;
   }
 
-  /// From all other nodes, though not from the test. Returns the [System#nanoTime] when no packet
-  /// of it gets out any more.
+  /// Isolates a node from all other nodes, but not from the test. Returns the [System#nanoTime]
+  /// from which its packets are dropped.
   private long cutOff(String node) {
     cluster.nodes().stream()
         .filter(other -> !other.equals(node))
@@ -258,7 +259,7 @@ class FailureTimesIT {
     return before;
   }
 
-  /// That needs a decision of the masters.
+  /// Requires the masters to commit a log entry.
   private void writeToANewExtent() throws IOException {
     extent++;
     blocksOfExtent = 0;

@@ -37,18 +37,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Real processes with real TCP and ext4, under load, and one fault after another: `kill -9`,
-/// SIGSTOP, partitions, full disks and power cuts. What the clients saw must be linearizable for
-/// each block, and so must what every replica of a snapshot holds. Beside the volume there is a
-/// [FileLoadGenerator].
+/// Injects faults into real processes with real TCP and ext4 under load: `kill -9`, SIGSTOP,
+/// partitions, full disks and power cuts. Client operations and the contents of every snapshot
+/// replica must be linearizable per block. A [FileLoadGenerator] runs concurrently.
 ///
-/// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
-/// begins while the cluster still heals. A round that begins with a whole cluster takes away one
-/// node that has work, and waits for the writes *before* it gives the node back. Now and then a
-/// round upgrades one node of each role instead.
+/// A round injects a fault, holds it, clears it and waits for a durable write. The next round
+/// usually starts while the cluster is still recovering. A round that starts with a healthy cluster
+/// removes one active node and waits for writes *before* restoring it. Some rounds upgrade one node
+/// of each role instead.
 ///
-/// `-Drounds=N` runs more, `-Dseed=N` other faults; `-Delection=3000` gives the masters of a
-/// starved machine so many milliseconds. The history and the logs stay in `target/faults/SEED`.
+/// `-Drounds=N` sets the number of rounds and `-Dseed=N` selects other faults. `-Delection=3000`
+/// sets the election timeout in milliseconds for an overloaded machine. The history and logs are
+/// kept in `target/faults/SEED`.
 @Tag("node")
 @Order(1)
 class FaultRoundsIT {
@@ -56,19 +56,19 @@ class FaultRoundsIT {
   private static final long SEED = Long.getLong("seed", 1);
   private static final String VOLUME = "registers";
 
-  /// Every so many rounds the cluster must become whole, all power is cut, and nodes are upgraded.
-  /// Twelve rounds are the fewest that have every kind of fault and of failover.
+  /// The intervals, in rounds, between full recoveries, cluster-wide power cuts and upgrades. At
+  /// least twelve rounds are needed to cover every kind of fault and failover.
   private static final int WHOLE_ROUNDS = Math.clamp(ROUNDS / 3, 4, 10);
 
   private static final int BLACKOUT_ROUNDS = Math.min(25, ROUNDS);
   private static final int UPGRADE_ROUNDS = BLACKOUT_ROUNDS;
 
-  /// Too short for anybody to act on a fault; and long enough for a takeover and a repair.
+  /// A short fault ends before any node reacts. A long one allows a takeover and a repair.
   private static final Duration SHORT = Duration.ofSeconds(1);
 
   private static final Duration LONG = Duration.ofSeconds(8);
 
-  /// One fault in so many is long. A check has fewer, which pays for its upgrade.
+  /// One in this many faults is long. Short runs have fewer, to leave time for the upgrade.
   private static final int LONG_FAULTS = ROUNDS <= 30 ? 6 : 3;
 
   private final RegisterHistory history = new RegisterHistory();
@@ -80,7 +80,7 @@ class FaultRoundsIT {
   private long largeChanges;
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void whatWasFlushedSurvivesAndNothingStaleIsRead(
       @TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException, StorageSystemException {
@@ -135,8 +135,8 @@ class FaultRoundsIT {
     assertLinearizable();
   }
 
-  /// As `lumeo cluster upgrade --all` does, but only one node of each role: the next that has not
-  /// had its turn, and of the masters the leader first.
+  /// Like `lumeo cluster upgrade --all`, but upgrades only the next node of each role. Among
+  /// masters, the leader goes first.
   private void upgrade(int round, ClusterOnMachines cluster, RegisterClients clients)
       throws IOException, StorageSystemException {
     cluster.awaitWhole();
@@ -162,7 +162,7 @@ class FaultRoundsIT {
     end(round, () -> {}, cluster, clients);
   }
 
-  /// It is refused if a starved node has just missed its heartbeats.
+  /// Planning is rejected if an overloaded node has just missed its heartbeats.
   private static List<RollingUpgrade.UpgradeStep> planOf(RollingUpgrade upgrade) {
     return await()
         .pollInSameThread()
@@ -210,7 +210,7 @@ class FaultRoundsIT {
     end(round, remedy, cluster, clients);
   }
 
-  /// In turn: the datanodes with a replica, the gateway with the lease, and the leader.
+  /// Rotates among the datanodes with a replica, the gateway with the lease, and the leader.
   private List<String> nodesWithWork(int turn, ClusterOnMachines cluster) throws IOException {
     return switch (turn % 3) {
       case 0 -> slots(volume, cluster).stream().flatMap(FaultRoundsIT::holders).toList();
@@ -223,8 +223,8 @@ class FaultRoundsIT {
     };
   }
 
-  /// On a starved machine the others may have been struck for lagging, just before the fault. Then
-  /// writes must wait for this one.
+  /// On an overloaded machine the other replicas may have been evicted for lagging just before the
+  /// fault. Writes must then wait for this node.
   private boolean hasAnOnlyReplica(String node, ClusterOnMachines cluster) throws IOException {
     return cluster.nodes("datanode").contains(node)
         && slots(volume, cluster).stream()
@@ -276,10 +276,10 @@ class FaultRoundsIT {
     cluster.awaitThat(() -> cluster.admin().call(create));
   }
 
-  /// Takes a snapshot, which makes the next writes copy, and reads each of its replicas. That
-  /// counts as reading the volume while the snapshot was taken.
+  /// Takes a snapshot, which forces copy-on-write, and reads each of its replicas. These count as
+  /// reads of the volume during the snapshot.
   ///
-  /// @return whether all could be read; a fault may be in the way
+  /// @return whether all replicas were readable; a fault may prevent that
   private boolean checkSnapshot(ClusterOnMachines cluster, RegisterClients clients) {
     var uuid = UUID.randomUUID().toString();
     var of = new ClusterVolumeChange.SnapshotSpec(volume, uuid, "at-" + uuid, new TreeSet<>());

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 
 /// The ways in which a test damages a file.
 enum FileCorruption {
-  /// One of its bits changes, in a byte that is in use.
+  /// Flips one bit in a byte that is in use.
   FLIP {
     @Override
     void inflict(Path file, Random random) throws IOException {
@@ -38,7 +38,8 @@ enum FileCorruption {
 
   abstract void inflict(Path file, Random random) throws IOException;
 
-  /// Flips a bit wherever the file holds the beginning of `content`, and returns how often that is.
+  /// Flips a bit in every occurrence of the start of `content`, and returns the number of
+  /// occurrences.
   static int flipWithin(Path file, byte[] content) throws IOException {
     try (var access = new RandomAccessFile(file.toFile(), "rw")) {
       var page = new byte[4096];

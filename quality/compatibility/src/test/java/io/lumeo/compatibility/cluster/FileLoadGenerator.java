@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
-/// Clients that put, overwrite, delete and read [FileRegister]s of a cluster with four machines,
-/// and ask for garbage to be collected: one in a directory of replicas, and one in a directory that
-/// is coded 2+1. Old versions and the trash expire after two seconds.
+/// Runs clients that put, overwrite, delete and read [FileRegister]s on a four-machine cluster and
+/// trigger garbage collection. One uses a replicated directory, the other a 2+1 erasure-coded one.
+/// Old versions and the trash expire after two seconds.
 final class FileLoadGenerator implements AutoCloseable {
   private static final Duration KEEP = Duration.ofSeconds(2);
   private static final Duration PACE = Duration.ofMillis(500);
@@ -48,7 +48,7 @@ final class FileLoadGenerator implements AutoCloseable {
   private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
   private volatile boolean stopping;
 
-  /// Sets the rules, and begins.
+  /// Sets the directory rules and starts the clients.
   FileLoadGenerator(AdminClient admin, Random seeds) {
     this.admin = admin;
     for (var rule : RULES) {
@@ -59,7 +59,7 @@ final class FileLoadGenerator implements AutoCloseable {
     clients.forEach(client -> client.thread.start());
   }
 
-  /// The calls that have failed so far. Damage is not among them: it fails the test.
+  /// Returns the failed calls. Corruption is not included, because it fails the test.
   List<IOException> failures() {
     return List.copyOf(failures);
   }
@@ -68,7 +68,7 @@ final class FileLoadGenerator implements AutoCloseable {
     return answered.get();
   }
 
-  /// Waits until each client has stored a file from now on, and some segment is coded.
+  /// Waits until each client has stored another file and some segment is erasure-coded.
   void awaitProgress() {
     var before = clients.stream().map(client -> client.stored.get()).toList();
     patiently(() -> {
@@ -82,8 +82,8 @@ final class FileLoadGenerator implements AutoCloseable {
     });
   }
 
-  /// Ends the load. Every file must then be whole, in each replica and fragment; what was replaced
-  /// must expire; and when all is deleted no stripe may be left.
+  /// Stops the load and verifies that every replica and fragment is intact, replaced versions
+  /// expire, and deleting all files leaves no stripe.
   void finish() {
     stop();
     var files = clients.getFirst().files;
@@ -130,7 +130,7 @@ final class FileLoadGenerator implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /// Until it holds, and gets its answers.
+  /// Retries until the check gets its responses and passes.
   private void patiently(Check check) {
     await()
         .pollInSameThread()
@@ -174,7 +174,7 @@ final class FileLoadGenerator implements AutoCloseable {
       admin.call(new FileRequest.SealForEncoding());
     }
 
-    /// A wrong file is not looked at again until it is right.
+    /// Wrong file contents fail immediately, without a retry.
     void verify(FileRegister register) throws IOException {
       try {
         var file = register.read();
@@ -203,7 +203,7 @@ final class FileLoadGenerator implements AutoCloseable {
       }
     }
 
-    /// The first paths change often, and the last stay long enough to be coded and compacted.
+    /// The first paths change often; the last live long enough to be erasure-coded and compacted.
     private void step(int count) throws IOException {
       var changed = registers.get(random.nextInt(1 + random.nextInt(PATHS)));
       int dice = random.nextInt(10);

@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// One path of a cluster's files, and what it may hold: what was last acknowledged, or all of a
-/// change that got no answer. For use by one thread.
+/// Models one file path, which must hold the last acknowledged value or the complete value of an
+/// unacknowledged change. Not thread-safe.
 final class FileRegister {
-  /// The value of a path without a file. Any other stands for bytes that are made from it.
+  /// The value of a path without a file. Any other value seeds the file's contents.
   private static final long ABSENT = 0;
 
   private static final String VALUE = "value";
@@ -50,7 +50,7 @@ final class FileRegister {
     acknowledged = unanswered.removeLast();
   }
 
-  /// Reads all of the file, and fails the test unless it is what it may be.
+  /// Reads the whole file and asserts that it has a permitted value.
   Optional<FileVersion> read() throws IOException {
     var file = files.head(path).filter(version -> !version.deleteMarker());
     long found = file.map(it -> Long.valueOf(it.metadata().get(VALUE))).orElse(ABSENT);

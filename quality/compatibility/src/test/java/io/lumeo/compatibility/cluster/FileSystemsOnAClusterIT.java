@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// File systems on a volume in three replicas, while nodes die.
+/// Tests file systems on a three-replica volume while nodes are killed.
 @Nightly
 @Tag("gateway")
 @Tag("node")

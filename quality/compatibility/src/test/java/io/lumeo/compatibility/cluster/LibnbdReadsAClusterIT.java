@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The suite of libnbd on a volume in three replicas; at night while nodes die.
+/// Runs the libnbd suite on a three-replica volume. The nightly run also kills nodes.
 @Tag("gateway")
 @Tag("node")
 class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {

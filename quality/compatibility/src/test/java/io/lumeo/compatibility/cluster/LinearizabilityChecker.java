@@ -41,7 +41,7 @@ final class LinearizabilityChecker {
 
   private LinearizabilityChecker() {}
 
-  /// What is wrong, a line for each block; empty if the history is linearizable.
+  /// Returns one line for each block with an anomaly; empty if the history is linearizable.
   static List<String> anomalies(List<Operation> history) {
     var blocks =
         history.stream()

@@ -19,11 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The checker of the fault rounds is itself checked: on histories known to be wrong, and beside a
-/// search of all orders.
+/// Tests the checker on known invalid histories and against an exhaustive search.
 @Tag("gateway")
 class LinearizabilityCheckerTest {
-  /// An operation is `w` or `r`, its value, and its times; `?` is a write that was never answered.
+  /// An operation is `w` or `r`, its value and its times; `?` marks an unacknowledged write.
   @ParameterizedTest
   @CsvSource(
       textBlock =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The masters are exchanged by commands, while a client writes.
+/// Replaces masters with CLI commands while a client writes.
 @Nightly
 @Tag("consensus")
 @Tag("master")
@@ -73,7 +73,7 @@ class MasterReplacementIT {
     }
   }
 
-  /// It is told of no other master, so it does not ask to be added. Returns its address.
+  /// Starts a master without peers, so that it does not ask to join. Returns its address.
   private String startFourthMaster(ServedCluster cluster) throws IOException {
     var address = cluster.nodes().layout().node("master-1").address();
     var text =
@@ -94,7 +94,7 @@ class MasterReplacementIT {
         .toList();
   }
 
-  /// Returns how many blocks it has written.
+  /// Returns the number of blocks written.
   private static int keepWriting(ServedCluster cluster, CountDownLatch enough)
       throws IOException, InterruptedException {
     try (var device = cluster.connect("volume")) {
@@ -107,7 +107,7 @@ class MasterReplacementIT {
     }
   }
 
-  /// In four extents by turns.
+  /// Rotates through four extents.
   private static long offset(int number) {
     return number % 4 * ExtentGeometry.STANDARD.extentBytes() + (long) (number / 4) * BYTES;
   }

@@ -26,15 +26,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo client mount` with the real kernel, in the hands of cp, rsync, tar, dd and two shells.
+/// Tests `lumeo client mount` on the real kernel with cp, rsync, tar, dd and two shells.
 @Tag("fuse")
 @Tag("files")
 class MountedFilesIT {
   private static final Path SCRIPT =
       Path.of("quality/compatibility/src/test/resources/io/lumeo/compatibility/mounted-files.sh");
 
-  /// In this namespace alone `/dev/fuse` is everybody's, as distributions have it. The user may
-  /// read the checkout wherever it is, but not mount.
+  /// Makes `/dev/fuse` world-accessible in this namespace only, as distributions do. The user may
+  /// read the checkout but may not mount.
   private static final String AS_NOBODY =
       """
       mount -t tmpfs none /mnt && mknod -m 666 /mnt/fuse c 10 229 && mount --bind /mnt/fuse /dev/fuse &&

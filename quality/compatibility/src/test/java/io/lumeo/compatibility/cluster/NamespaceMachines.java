@@ -17,14 +17,14 @@ import java.util.stream.IntStream;
 final class NamespaceMachines implements AutoCloseable {
   private static final ExternalTool IP = ExternalTool.named("ip");
 
-  /// Nobody has it, so what is sent there is lost without an error, as behind a broken switch.
+  /// An unused address. Packets sent to it are dropped silently, as by a broken switch.
   private static final String NOBODYS_MAC = "02:00:00:00:00:01";
 
   private final Path dir;
   private final int subnet;
   private final List<Machine> machines = new ArrayList<>();
 
-  /// Takes the first free subnet of those that are set aside for tests (RFC 2544).
+  /// Uses the first free subnet in the range reserved for testing (RFC 2544).
   NamespaceMachines(Path dir) {
     this.dir = dir;
     this.subnet =
@@ -38,7 +38,7 @@ final class NamespaceMachines implements AutoCloseable {
 
   private void raiseBridge() {
     ip("address add %s/24 dev %s", address(254), bridge(subnet));
-    // Or it takes the address of a port, which changes as machines are added.
+    // Otherwise the bridge takes a port's address, which changes as machines are added.
     ip("link set %s address 02:00:00:00:%02x:fe up", bridge(subnet), subnet);
   }
 
@@ -74,18 +74,18 @@ final class NamespaceMachines implements AutoCloseable {
       return address;
     }
 
-    /// Where its disk is mounted.
+    /// Returns the mount point of the disk.
     Path disk() {
       return dir.resolve(name);
     }
 
-    /// The words that run a command on it. (`ip netns exec` would copy all mounts, and keep them
-    /// busy.)
+    /// Returns the command prefix that enters this machine. (`ip netns exec` would copy all mounts
+    /// and keep them busy.)
     List<String> enter() {
       return List.of("nsenter", "--net=/run/netns/" + namespace);
     }
 
-    /// Loses all that this machine sends to the other.
+    /// Drops all packets from this machine to `other`.
     void cutTowards(Machine other) {
       ip(
           "-n %s neighbor replace %s lladdr %s nud permanent dev eth0",
@@ -103,11 +103,11 @@ final class NamespaceMachines implements AutoCloseable {
 
     void freeDisk() throws IOException {
       Files.delete(disk().resolve("filler"));
-      DurableFiles.syncParentDirectory(disk().resolve("filler")); // or a power cut brings it back
+      DurableFiles.syncParentDirectory(disk().resolve("filler")); // otherwise a power cut restores it
     }
 
-    /// Drops all that was not synced, as xfstests does: the file system is shut down without a
-    /// flush of its journal. The machine's processes must have been killed.
+    /// Drops unsynced data, as xfstests does, by shutting down the file system without a journal
+    /// flush. The machine's processes must already be killed.
     void cutPower() {
       ExternalTool.named("xfs_io").run("-x", "-c", "shutdown", disk()).expectSuccess();
       unmount();

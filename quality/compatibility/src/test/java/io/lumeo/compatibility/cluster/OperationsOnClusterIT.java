@@ -34,8 +34,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The operations suite on a real cluster in this process. Its volumes are written over NBD, and
-/// what the suite calls a file is a block of the volume here.
+/// Runs the operations suite on an in-process cluster. Volumes are written over NBD, and each of
+/// the suite's files maps to a block.
 @Tag("cluster")
 @Tag("node")
 @Tag("policies")
@@ -56,7 +56,7 @@ class OperationsOnClusterIT extends OperationsSuite {
     create(system, pool, "busy", 64 * MIB, Map.of());
     // Tests run without the optimizing compiler, where TLS is slow, and `quiet` gets 24 MiB.
     create(system, pool, "quiet", 64 * MIB, Map.of("replicas", "1"));
-    // No policy lets a pool grow that is less than 1 % full.
+    // No policy extends a pool that is less than 1% full.
     create(system, pool, "foreign", 512 * MIB, Map.of("thick", "true"));
     return new Served(cluster, system);
   }
@@ -73,7 +73,7 @@ class OperationsOnClusterIT extends OperationsSuite {
   private static final class Served implements Fixture {
     private static final int BUSY_BLOCKS = 48;
 
-    /// Leaves the processor to the suite.
+    /// Leaves CPU time for the suite.
     private static final Duration BETWEEN_WRITES = Duration.ofMillis(50);
 
     private final InProcessCluster cluster;
@@ -91,7 +91,7 @@ class OperationsOnClusterIT extends OperationsSuite {
       return NbdClient.connect(UnixDomainSocketAddress.of(cluster.nbdSocket(1)), volume);
     }
 
-    /// Returns what each block holds in the end.
+    /// Returns the final content of each block.
     private byte[] keepWriting() throws IOException, InterruptedException {
       var written = new byte[BUSY_BLOCKS];
       try (var device = connect("busy")) {
@@ -114,7 +114,7 @@ class OperationsOnClusterIT extends OperationsSuite {
       return block.get(ValueLayout.JAVA_BYTE, BLOCK - 1);
     }
 
-    /// Which block stands for the file of that name.
+    /// Maps a file name to a block.
     private static long place(String name) {
       return Math.floorMod(name.hashCode(), 100) * (long) BLOCK;
     }
@@ -156,7 +156,7 @@ class OperationsOnClusterIT extends OperationsSuite {
       rest();
     }
 
-    /// As the manual says: a higher capacity, and a restart of that datanode.
+    /// Raises a datanode's capacity and restarts it, as the manual describes.
     @Override
     public void addDiskSpace(long bytes) throws IOException {
       var node = cluster.layout().node("datanode-1");
@@ -170,7 +170,7 @@ class OperationsOnClusterIT extends OperationsSuite {
       await().until(() -> ClusterAdmin.of(system).status().health() == HealthStatus.State.OK);
     }
 
-    /// The gateway gives a lease back a moment after its client has gone.
+    /// The gateway releases a lease shortly after its client disconnects.
     @Override
     public void rest() throws StorageSystemException {
       await()

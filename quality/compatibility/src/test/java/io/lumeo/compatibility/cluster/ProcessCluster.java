@@ -32,7 +32,7 @@ import java.util.function.Function;
 /// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
 /// them all. Thread-safe.
 final class ProcessCluster implements AutoCloseable {
-  /// The nightly suites move much data, and TLS is slow without the second compiler.
+  /// The nightly suites transfer a lot of data, and TLS is slow without C2.
   private static final String OPTIONS =
       Boolean.getBoolean("nightly") ? "-ea" : Launcher.SHORT_LIVED;
 
@@ -46,8 +46,8 @@ final class ProcessCluster implements AutoCloseable {
 
   /// Starts nothing yet.
   ///
-  /// @param prefix the words before a node's command, by its name: `ip netns exec …`
-  /// @param logs the directory that gets what a process has said, when it has ended
+  /// @param prefix maps a node name to a command prefix, such as `ip netns exec …`
+  /// @param logs the directory that receives each process's output on exit
   ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix, Path logs)
       throws IOException {
     this.logs = logs;
@@ -56,7 +56,7 @@ final class ProcessCluster implements AutoCloseable {
     admin = AdminClient.open(layout.directory().credentials());
   }
 
-  /// Makes one on a loopback address of its own, and returns when it is ready.
+  /// Creates a cluster on its own loopback address and waits until it is ready.
   static ProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
     var shape =
@@ -65,7 +65,7 @@ final class ProcessCluster implements AutoCloseable {
     return start(LocalCluster.create(new ClusterAdminDirectory(directory), shape), _ -> List.of());
   }
 
-  /// Starts one that was made, and perhaps edited, before.
+  /// Starts a cluster from an existing layout.
   static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix)
       throws IOException {
     var cluster =
@@ -89,7 +89,7 @@ final class ProcessCluster implements AutoCloseable {
     return admin;
   }
 
-  /// Starts a node that does not run, and does not wait for it.
+  /// Starts a stopped node without waiting for it.
   void start(String node) {
     var command = new ArrayList<>(prefix.apply(node));
     command.add(Launcher.path());
@@ -101,7 +101,7 @@ final class ProcessCluster implements AutoCloseable {
     assertThat(running.put(node, process)).as("the earlier process of " + node).isNull();
   }
 
-  /// Waits until the leader counts every node as up; fails with their logs if one ends.
+  /// Waits until the leader reports every node as up. Fails with the logs if a node exits.
   void awaitReady() throws IOException {
     try {
       layout.awaitReady(
@@ -125,7 +125,7 @@ final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /// `kill -9` of all at one instant.
+  /// Kills the nodes simultaneously with SIGKILL.
   void kill(List<String> nodes) {
     signal(nodes, "KILL");
     nodes.forEach(this::kill);
@@ -149,7 +149,7 @@ final class ProcessCluster implements AutoCloseable {
     ExternalTool.of(List.of("kill", "-" + name)).run(pids.toArray()).expectSuccess();
   }
 
-  /// Fails with the end of its log if a process has ended by itself.
+  /// Fails with the log tail of any process that has exited unexpectedly.
   void assertAllRun() {
     running.forEach((node, process) ->
         assertThat(isAlive(process)).as(() -> node + " has ended:\n" + tail(process)).isTrue());
@@ -159,7 +159,7 @@ final class ProcessCluster implements AutoCloseable {
     return Objects.requireNonNull(running.get(node), node + " does not run");
   }
 
-  /// Asks the leader, for as long as it takes to have one.
+  /// Sends a request to the leader, retrying until there is one.
   <R extends Record> R call(AdminRequest<R> request) throws IOException {
     return admin.call(request, Duration.ofSeconds(15), TestTimeouts.HANG);
   }
@@ -168,7 +168,7 @@ final class ProcessCluster implements AutoCloseable {
     return call(new AdminRequest.GetStatus(false)).masters().self();
   }
 
-  /// Makes a thin volume, and returns its uuid.
+  /// Creates a thin volume and returns its UUID.
   String createVolume(String name, long sizeBytes, int replicas) throws IOException {
     var uuid = UUID.randomUUID().toString();
     var options = new ClusterVolumeChange.Options(replicas, 1, false, null, false);
@@ -189,7 +189,7 @@ final class ProcessCluster implements AutoCloseable {
     return InProcessCli.run(all.toArray());
   }
 
-  /// What the nodes that run have logged since their start.
+  /// Returns the logs of the running nodes since they started.
   String logs() {
     var logs = new StringBuilder();
     new TreeMap<>(running)

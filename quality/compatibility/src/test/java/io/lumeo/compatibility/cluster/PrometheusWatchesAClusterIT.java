@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Debian's Prometheus and Alertmanager watch real nodes, with the files that users are given. In
-/// the test's copies only addresses and times differ, and mail goes without TLS.
+/// Monitors real nodes with Debian's Prometheus and Alertmanager and the shipped configuration. The
+/// test changes only addresses and durations, and disables TLS for mail.
 @Tag("node")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrometheusWatchesAClusterIT {
@@ -107,7 +107,7 @@ class PrometheusWatchesAClusterIT {
     await().until(() -> wasMailed(address, "RESOLVED"));
   }
 
-  /// A name, a label or a join that does not exist answers nothing, and bad syntax an error.
+  /// A wrong name, label or join returns nothing, and bad syntax returns an error.
   @Test
   void everyPanelOfTheDashboardsShowsSomething() throws IOException {
     var questions = new ArrayList<String>();
@@ -168,7 +168,7 @@ class PrometheusWatchesAClusterIT {
                 "/api/v1/query?query=" + ExternalHttpService.encoded(query), _ -> true));
   }
 
-  /// Starts one, and returns its port.
+  /// Starts a webhook receiver and returns its port.
   private int webhook() throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(

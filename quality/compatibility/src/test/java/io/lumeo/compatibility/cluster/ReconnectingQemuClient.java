@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
 
-/// `qemu-io` on a volume, which connects again as a virtual machine does. It writes, flushes and
-/// reads, and fails the test if a call fails or a read differs from the last write.
+/// A `qemu-io` client that reconnects like a virtual machine. It writes, flushes and reads, and
+/// fails the test if a call fails or a read differs from the last write.
 final class ReconnectingQemuClient implements AutoCloseable {
   static final long VOLUME_BYTES = 1L << 30;
 
@@ -33,7 +33,7 @@ final class ReconnectingQemuClient implements AutoCloseable {
     assertThat(answer()).isEmpty();
   }
 
-  /// One write, one read, and now and then a flush.
+  /// Does one write, one read and an occasional flush.
   synchronized void step() throws IOException {
     int place = random.nextInt(PLACES);
     patterns[place] = 1 + random.nextInt(255);
@@ -50,7 +50,7 @@ final class ReconnectingQemuClient implements AutoCloseable {
     }
   }
 
-  /// Its exit code tells of a flush that has failed, which it does not print.
+  /// `qemu-io` reports a failed flush only in its exit code.
   @Override
   public void close() throws IOException {
     qemu.getOutputStream().close();

@@ -23,25 +23,26 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// NBD clients that read and write the blocks of one volume through all its gateways at once, and
-/// record a [RegisterHistory]. Each keeps to its gateway and connects again and again, so a gateway
-/// that has been replaced is still asked, and one that waits takes over as soon as it may.
+/// NBD clients that access one volume through all gateways concurrently and record a
+/// [RegisterHistory]. Each keeps reconnecting to the same gateway, so a replaced gateway still gets
+/// requests and a standby takes over as early as possible.
 ///
-/// A write that was not flushed may be lost, so what the history calls a write is a durable one.
-/// *Shared* blocks are written by all with FUA. Each other block has one owner, who writes several
-/// and then flushes; that is when a gateway has writes to send again. And each gateway has a client
-/// that now and then changes a [CrossExtentRange] of its own, and reads the probes of all.
+/// Unflushed writes may be lost, so a write in the history means a durable write. All clients write
+/// *shared* blocks with FUA. Every other block has one owner, which writes several and then
+/// flushes; this gives gateways writes to resend. Each gateway also has a client that occasionally
+/// changes its own [CrossExtentRange] and reads all probes.
 final class RegisterClients implements AutoCloseable {
   static final int BLOCK_BYTES = 4096;
   static final int EXTENTS = 3;
 
-  /// So many writes may be answered before some moment, and counted after it.
+  /// Up to this many writes may be acknowledged before a given instant and counted after it.
   private static final int WRITERS = 4;
 
-  /// Those that are written one by one. The probes of the large ranges have the next numbers.
+  /// The number of individually written blocks. The probes of the large ranges are numbered after
+  /// them.
   private static final int SMALL_BLOCKS = 48;
 
-  /// What a block reads as if it is not what any write has put there.
+  /// The value of a block whose contents match no write.
   private static final long GARBAGE = -1;
 
   private static final int SHARED_BLOCKS = 24;
@@ -97,8 +98,8 @@ final class RegisterClients implements AutoCloseable {
         .toArray();
   }
 
-  /// Where a block lies. The small ones are in turn in each extent, some side by side, some in
-  /// other data blocks.
+  /// Returns a block's offset. Small blocks rotate through the extents; some are adjacent and some
+  /// are in other data blocks.
   long offset(int block) {
     if (block >= SMALL_BLOCKS) {
       return rangeOf(block).offset(block);
@@ -109,13 +110,13 @@ final class RegisterClients implements AutoCloseable {
         + place / 4 * (long) BLOCK_BYTES;
   }
 
-  /// The value whose write has left these bytes.
+  /// Decodes the value from a block's contents.
   static long value(int block, MemorySegment bytes) {
     long value = bytes.get(ValueLayout.JAVA_LONG_UNALIGNED, 0);
     return bytes.mismatch(content(block, value)) < 0 ? value : GARBAGE;
   }
 
-  /// Adds a read to the history whose value is learnt later, as from a snapshot.
+  /// Records a read whose value becomes known later, for example from a snapshot.
   void readBetween(long invoked, long completed, int block, long value) {
     if (block >= SMALL_BLOCKS) {
       rangeOf(block).readBetween(invoked, completed, block, value);
@@ -130,7 +131,7 @@ final class RegisterClients implements AutoCloseable {
     return () -> durableWrites() > before + WRITERS;
   }
 
-  /// The same for a write to each extent.
+  /// Becomes true when each extent has a durable write that was sent after this call.
   BooleanSupplier writeToEachExtentFromNow() {
     var before = IntStream.range(0, EXTENTS).mapToLong(durableWritesByExtent::get).toArray();
     return () ->
@@ -180,7 +181,7 @@ final class RegisterClients implements AutoCloseable {
         connections.remove(client);
       }
     } catch (IOException _) {
-      // The gateway is down or has not got the lease. The history has what was under way.
+      // The gateway is down or lacks the lease. In-flight operations are already in the history.
     }
   }
 
@@ -236,7 +237,7 @@ final class RegisterClients implements AutoCloseable {
     completions.forEach(Runnable::run);
   }
 
-  /// Reads first, so that it sees what the faults since the last change have left of that.
+  /// Reads first, to verify that the last change survived the faults since.
   private void useLarge(NbdClient client, Random random, CrossExtentRange own) throws IOException {
     long invoked = history.now();
     var seen = new long[probes()];
@@ -269,7 +270,7 @@ final class RegisterClients implements AutoCloseable {
     return value(block, bytes);
   }
 
-  /// What a write of this value puts into a block; zeroes for 0.
+  /// Returns the block contents for a value; zeroes for 0.
   static MemorySegment content(int block, long value) {
     var bytes = new byte[BLOCK_BYTES];
     if (value != 0) {

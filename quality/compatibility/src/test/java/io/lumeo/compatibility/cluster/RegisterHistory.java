@@ -17,17 +17,17 @@ import java.util.TreeMap;
 /// The history of client operations on blocks. Each block is a register that starts at 0 and never
 /// receives the same value twice. Times are distinct nanoseconds since the start. Thread-safe.
 final class RegisterHistory {
-  /// How an operation has ended, in Jepsen's words. After `FAIL` it is known not to have happened;
-  /// after `INFO` it may take effect at any later time, or never.
+  /// The outcome of an operation, in Jepsen's terms. `FAIL` means that it did not happen; after
+  /// `INFO` it may take effect at any later time, or never.
   enum Type {
     OK,
     FAIL,
     INFO
   }
 
-  /// An operation. One that is under way counts as failed.
+  /// An operation. It counts as failed while in flight.
   ///
-  /// @param value what was written, or what was read if the outcome is `OK`
+  /// @param value the value written, or the value read if the outcome is `OK`
   record Operation(
       boolean write, int block, long value, Type outcome, long invoked, long completed) {}
 
@@ -36,7 +36,7 @@ final class RegisterHistory {
   private final SortedMap<Long, String> faults = new TreeMap<>();
   private long last;
 
-  /// An operation that is under way.
+  /// An in-flight operation.
   final class Pending {
     private final int index;
     private final Operation begun;
@@ -54,7 +54,7 @@ final class RegisterHistory {
       complete(this, Type.OK, value);
     }
 
-    /// It was not answered, or with an error.
+    /// Records a missing reply or an error.
     void failed() {
       complete(this, begun.outcome(), begun.value());
     }
@@ -73,12 +73,12 @@ final class RegisterHistory {
     return invoke(false, block, 0);
   }
 
-  /// Adds a read whose value is learnt later, as from a snapshot.
+  /// Records a read whose value becomes known later, for example from a snapshot.
   synchronized void readBetween(long invoked, long completed, int block, long value) {
     operations.add(new Operation(false, block, value, Type.OK, invoked, completed));
   }
 
-  /// Notes a fault, for whoever reads the history.
+  /// Annotates the history with a fault.
   synchronized void fault(String what) {
     faults.put(now(), what);
   }
@@ -87,7 +87,7 @@ final class RegisterHistory {
     return List.copyOf(operations);
   }
 
-  /// Writes it in EDN, an event a line, as Jepsen's `history.edn` has independent registers: the
+  /// Writes one EDN event per line, in Jepsen's `history.edn` format for independent registers: the
   /// value is `[block value]`.
   synchronized void save(Path file) throws IOException {
     record Event(long time, int operation, boolean ends) {}

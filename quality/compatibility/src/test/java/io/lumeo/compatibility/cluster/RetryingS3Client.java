@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 
-/// `curl` on a bucket. As every client of S3 it sends a request again that got no answer; but it
-/// fails the test at an answer that is an error, or a read that differs from the last write.
+/// An S3 client based on `curl`. Like any S3 client, it retries requests that get no response. An
+/// error response, or a read that differs from the last write, fails the test.
 final class RetryingS3Client {
   /// The exit codes of curl for a connection that is refused or closed.
   private static final Set<Integer> NO_ANSWER = Set.of(7, 52, 55, 56);
@@ -30,10 +30,10 @@ final class RetryingS3Client {
   private final Map<Integer, Long> values = new HashMap<>();
   private final Random random = new Random(1);
 
-  /// Makes the bucket.
+  /// Creates the bucket.
   ///
-  /// @param bucket its URL
-  /// @param directory for the bodies
+  /// @param bucket the bucket URL
+  /// @param directory the directory for request and response bodies
   RetryingS3Client(String bucket, S3Cluster.Key key, Path directory) {
     this.bucket = bucket;
     body = directory.resolve("s3-body");

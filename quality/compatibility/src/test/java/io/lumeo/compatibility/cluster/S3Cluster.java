@@ -13,13 +13,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A cluster in this process whose first gateway serves S3 over HTTP, and whose second over TLS.
+/// An in-process cluster that serves S3 over HTTP on its first gateway and over TLS on its second.
 ///
-/// @param certificate of the second, which has signed it itself
+/// @param certificate the second gateway's self-signed certificate
 public record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable {
   /// An access key.
   public record Key(String id, String secret) {
-    /// From what `lumeo access-key create` has printed.
+    /// Parses the output of `lumeo access-key create`.
     static Key of(ExternalTool.Result created) {
       var values =
           created.expectSuccess().stdout().lines().map(line -> line.split("=", 2)[1]).toList();
@@ -70,7 +70,7 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     return nodes.layout().s3Urls().getLast();
   }
 
-  /// What the master or the first gateway has logged, as `master-1.audit`.
+  /// Returns a log of the master or the first gateway, such as `master-1.audit`.
   public String log(String name) throws IOException {
     return Files.readString(nodes.directory().resolve("logs/" + name + ".jsonl"));
   }
@@ -86,7 +86,7 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     return Key.of(lumeo("access-key create " + arguments));
   }
 
-  /// Where something is that only nightly tests need; it is fetched at the first time.
+  /// Returns the path of a nightly-only dependency, fetching it on first use.
   public static Path fetched(String what) {
     var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
     return Path.of(

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A real cluster in this process with one gateway, and what its tests ask of it.
+/// An in-process cluster with one gateway, and test helpers for it.
 final class ServedCluster extends ClusterVolumes {
   private final InProcessCluster nodes;
   private final AdminClient admin;
@@ -41,7 +41,7 @@ final class ServedCluster extends ClusterVolumes {
     return admin;
   }
 
-  /// Runs a command that must succeed in the end: it gives up while there is an election.
+  /// Retries a command until it succeeds, because commands fail during elections.
   String lumeo(String command) {
     var words = new ArrayList<Object>(List.of(command.split(" ")));
     words.addAll(List.of("--dir", nodes.directory()));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The worked example of space, with Raft, TLS and stores on disk, and written over NBD.
+/// Runs the space accounting example with Raft, TLS, on-disk stores and NBD writes.
 @Tag("metadata")
 @Tag("master")
 @Tag("datanode")
@@ -92,7 +92,7 @@ class SpaceOfARealClusterIT {
       return cluster.call(request);
     }
 
-    /// On a busy machine a gateway may leave out a replica that is slow, until it is repaired.
+    /// On a busy machine a gateway may skip a slow replica until it is repaired.
     @Override
     public void write(String volume, List<Long> offsets, int value) throws IOException {
       var block = MemorySegment.ofArray(new byte[cluster.blockBytes()]).fill((byte) value);

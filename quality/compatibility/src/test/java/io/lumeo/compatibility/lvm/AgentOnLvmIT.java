@@ -39,11 +39,11 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
-/// `lumeo agent` on a host whose pools, stores of snapshots, file systems and groups fill, ext4 and
-/// XFS with a writer in each: it tells of all of it in time, and extends what its rules let it.
+/// Tests `lumeo agent` on a host whose pools, snapshot stores, file systems and volume groups fill
+/// up, with writers on ext4 and XFS. The agent must alert in time and extend as its rules allow.
 ///
-/// The agent's clock is faster than the guest's, so that its patience is short. The paces at which
-/// things fill are the guest's own, however busy the machine below is.
+/// The agent's clock runs faster than the guest's, to shorten its waits. Fill rates follow the
+/// guest's pace, regardless of machine load.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Order(0)
@@ -77,12 +77,12 @@ class AgentOnLvmIT {
     agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
   }
 
-  /// A pool of Lumeo's own on another machine, so to say.
+  /// Returns a native pool that stands in for another machine.
   private static Path elsewhere() {
     return directory.resolve("elsewhere");
   }
 
-  /// Extents of 1 MiB let metadata be of 2 MiB, which are soon full.
+  /// Extents of 1 MiB allow 2 MiB of metadata, which fills quickly.
   private void prepare() {
     guest.shell(
         """
@@ -165,7 +165,7 @@ class AgentOnLvmIT {
             directory, alerts.address(), minutes(2, 4, 6), minutes(7, 22, 37, 52), elsewhere());
   }
 
-  /// So many minutes from now on, for a schedule.
+  /// Returns a schedule's minute field for the given offsets from now.
   private static String minutes(int... ahead) {
     int now = LocalTime.now(ZoneOffset.UTC).getMinute();
     return Arrays.stream(ahead)
@@ -173,7 +173,7 @@ class AgentOnLvmIT {
         .collect(Collectors.joining(","));
   }
 
-  /// Of the pool's last two days it is known that it filled by 30 MiB a day.
+  /// Records two days of pool growth at 30 MiB a day.
   private void rememberTheLastDays() throws IOException {
     var state = Files.createDirectories(directory.resolve("state"));
     try (var database = StateDatabase.open(state.resolve("state.db"))) {
@@ -193,7 +193,7 @@ class AgentOnLvmIT {
     }
   }
 
-  /// What the kernel says of a pool's data.
+  /// A pool's data usage as reported by the kernel.
   private record Status(String line, long usedBytes, long sizeBytes) {
     private static final long CHUNK_BYTES = 64 << 10;
 
@@ -213,7 +213,7 @@ class AgentOnLvmIT {
   }
 
   /// Waits until a condition of the guest's shell holds.
-  @SuppressWarnings("AnnotateFormatMethod") // only tests give it conditions
+  @SuppressWarnings("AnnotateFormatMethod") // the conditions come only from tests
   private void await(String condition, Object... words) {
     var script =
         "for i in $(seq 20); do if %s; then exit 0; fi; sleep 0.5; done; exit 1"
@@ -227,15 +227,14 @@ class AgentOnLvmIT {
   }
 
   /// Runs a script in the guest, however long it takes.
-  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
   private void run(String script, Object... words) {
     guest.shell(
         "rm -f /run/over; (set -e%n%s%ntouch /run/over) >/run/out 2>&1 &", script.formatted(words));
     await("[ -e /run/over ]");
   }
 
-  /// The reasons in the record, the latest first, of what was done about something with this
-  /// result.
+  /// Returns the reasons of the matching audit records, newest first.
   private List<String> reasons(String verb, String uuid, String result) {
     return reasons("--verb %s --target %s".formatted(verb, uuid), result);
   }
@@ -248,7 +247,7 @@ class AgentOnLvmIT {
         .toList();
   }
 
-  /// The same when there is one: what was done is seen on the host before it is in the record.
+  /// Waits for a matching record, because a change is visible on the host before it is audited.
   private List<String> awaitDone(String verb, String uuid) {
     return awaitDone("--verb %s --target %s".formatted(verb, uuid));
   }
@@ -331,7 +330,7 @@ class AgentOnLvmIT {
         lvcreate -q -s -L 16M -n kept vg/plain
         """);
     guest.startWriting("plain");
-    // To eight tenths of their 32768 sectors.
+    // Fill to 80% of the 32768 sectors.
     run(
         """
         i=0
@@ -387,8 +386,8 @@ class AgentOnLvmIT {
     guest.shell("umount /mnt/data");
   }
 
-  /// Of three snapshots the last is kept, here and elsewhere, and it is looked into, while its
-  /// origin is written to. What the others wait for goes on meanwhile.
+  /// The last of three snapshots is retained on both systems and verified while its origin is
+  /// written. Work that the other tests wait for continues meanwhile.
   @Test
   @Order(Integer.MAX_VALUE)
   void aPolicyMakesKeepsAndProvesItsSnapshots() {
@@ -415,7 +414,7 @@ class AgentOnLvmIT {
   void whatIsRemovedComesBackFromTheTrash() {
     guest.shell(
         "lvcreate -q -y --addtag lumeo.managed -L 8M -n regret vg; echo kept >/dev/vg/regret");
-    shell.run("lumeo volume delete vg/regret --yes --wait 1m", "trash"); // the agent looks too
+    shell.run("lumeo volume delete vg/regret --yes --wait 1m", "trash"); // the agent inspects it too
     assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain(" regret");
     shell.run("lumeo trash restore vg/regret", "trash");
     assertThat(guest.output("head -n 1 /dev/vg/regret")).isEqualTo("kept");

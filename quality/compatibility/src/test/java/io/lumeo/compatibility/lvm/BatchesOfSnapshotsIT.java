@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Many snapshots on one tick of the snapshot clock, and a volume that was rolled back, are what
-/// the kernel never makes itself. It breaks their sharing all the same: whatever it overwrites,
-/// what shares blocks with it keeps its content.
+/// Tests states that the kernel never creates itself: many snapshots on one tick of the snapshot
+/// clock, and a rolled-back volume. The kernel must still break sharing, so that a write never
+/// changes another device.
 @Tag("thin")
 class BatchesOfSnapshotsIT {
   private static final long MIB = 1 << 20;
@@ -49,7 +49,7 @@ class BatchesOfSnapshotsIT {
       before = digests(open);
     }
     ThinTools.expectClean(metadata);
-    // Of the batch, the first, one in the middle and the last, half of them of either origin.
+    // The first, a middle and the last snapshot of the batch, half of which belongs to each origin.
     var overwritten = List.of(ORIGIN, 2, 101, SNAPSHOTS + 1, ROLLED_BACK);
 
     var theirs = new TreeMap<Integer, String>();
@@ -79,8 +79,8 @@ class BatchesOfSnapshotsIT {
     }
   }
 
-  /// Two volumes, [#SNAPSHOTS] snapshots of them on one tick, both written to again, and a third
-  /// that went back to its own snapshot.
+  /// Creates two volumes with [#SNAPSHOTS] snapshots on one tick, writes to both again, and rolls a
+  /// third volume back to its snapshot.
   private static void make(OpenPool open) throws IOException {
     var pool = open.pool();
     for (int id : List.of(ORIGIN, OTHER, ROLLED_BACK)) {

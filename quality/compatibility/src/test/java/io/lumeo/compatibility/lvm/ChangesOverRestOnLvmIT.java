@@ -21,8 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// A host with real LVM that is changed over REST alone: what somebody does to a volume from its
-/// making to its removal, with ext4 on it.
+/// Tests the life cycle of an ext4 volume on real LVM using only the REST API.
 @Tag("rest")
 @Tag("server")
 class ChangesOverRestOnLvmIT {
@@ -55,7 +54,7 @@ class ChangesOverRestOnLvmIT {
     assertThat(done.required("result").stringValue()).as(done.toString()).isEqualTo("done");
   }
 
-  /// Looks at the plan first, and then has that one done.
+  /// Previews the plan, then applies exactly that plan.
   private void changeAsPlanned(String method, String path, String body) throws Exception {
     var plan = ask(method, HOST + path + "?dryRun=true", body).required("plan");
     change(method, path + "?sequence=" + plan.required("sequence").longValue(), body);

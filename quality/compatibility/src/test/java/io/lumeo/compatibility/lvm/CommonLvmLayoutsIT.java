@@ -120,7 +120,8 @@ class CommonLvmLayoutsIT {
     aClassicSnapshotIsWarnedOfWhereItCouldBeMistaken();
   }
 
-  /// LVM cannot keep a classic snapshot from coming up. If this fails there, Lumeo should use that.
+  /// LVM cannot skip activation of a classic snapshot. If this test shows that it now can, Lumeo
+  /// should use that.
   private void aClassicSnapshotIsWarnedOfWhereItCouldBeMistaken() {
     type(
         """
@@ -215,7 +216,7 @@ class CommonLvmLayoutsIT {
     return shell.run(lines, "typed");
   }
 
-  /// What it finds; its exit code only says how bad that is.
+  /// Returns the `doctor` output. The exit code only indicates severity.
   private String doctor() {
     var said = new StringBuilder();
     shell.lumeo("doctor --output json", said);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// A partitioned disk is looked into by this machine's kernel. Needs root and loop devices.
+/// Tests inspection of a partitioned disk with this machine's kernel. Needs root and loop devices.
 @Tag("lvm")
 @Tag("commands")
 class DiskInspectionIT {
@@ -38,8 +38,8 @@ class DiskInspectionIT {
 
   @TempDir Path directory;
 
-  /// Some kernels hand out ids of namespaces per processor. There, in one of the two rounds, the
-  /// inspection's is lower than the container's, and a file could not hold it.
+  /// Some kernels allocate namespace IDs per CPU. In one of the two rounds the inspection's ID is
+  /// then lower than the container's, so the namespace could not be bound to a file.
   @Test
   void itWorksInAMountNamespaceThatIsNotTheHosts() throws Exception {
     var image = PartitionedDisk.image(directory);

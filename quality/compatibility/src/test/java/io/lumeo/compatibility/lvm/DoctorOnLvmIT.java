@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every finding of the doctor on real LVM, and what it and the alerts advise there. One guest has
-/// all that can be wrong at once; `sick-host.sh` makes it so.
+/// Tests every `doctor` problem on real LVM, with the remedies from `doctor` and the alerts.
+/// `sick-host.sh` creates all the problems in one guest.
 @Order(7)
 @Tag("reports")
 @Tag("problem")
@@ -50,8 +50,8 @@ class DoctorOnLvmIT {
       RepositoryPaths.path(
           Path.of("quality/compatibility/src/test/resources/io/lumeo/compatibility/sick-host.sh"));
 
-  /// Their advice is followed: each task of maintenance, and an extension that has to be cut to
-  /// fit.
+  /// The problems whose remedies are applied: every maintenance task, and an extension that must be
+  /// reduced to fit.
   private static final List<ProblemCode> REPAIRED =
       List.of(
           ProblemCode.GROUP_METADATA_DAMAGED,
@@ -63,7 +63,8 @@ class DoctorOnLvmIT {
 
   @TempDir Path directory;
 
-  /// Where each is found. A new check fails the test before it has its case.
+  /// Returns the expected subject of a problem. A new check fails the test until it has a case
+  /// here.
   private static String subject(ProblemCode code) {
     return switch (code) {
       case POOL_FAILED -> "vg/failed";
@@ -195,7 +196,7 @@ class DoctorOnLvmIT {
         "scsi/scsi_debug",
         "md/dm-multipath",
         "md/dm-round-robin");
-    // In parts, as one command has only so much time on a busy machine.
+    // Run in parts, so that no command times out on a busy machine.
     for (var part : List.of("pools", "volumes", "groups", "stacks", "damage")) {
       guest.rig.run("sh", SCRIPT, part).expectSuccess();
     }
@@ -203,7 +204,7 @@ class DoctorOnLvmIT {
     guest.fillMetadata("lopsided", 200);
   }
 
-  /// While nothing changes, the guest is asked each question once.
+  /// Caches command results while the guest is unchanged.
   private static CommandRunner remembering(CommandRunner guest) {
     var answers = new HashMap<List<String>, CommandResult>();
     return new CommandRunner() {
@@ -292,7 +293,8 @@ class DoctorOnLvmIT {
         .isEmpty();
   }
 
-  /// What cannot be so at the same time as the rest. The devices file hides all groups but one.
+  /// Returns the problems that cannot coexist with the others. The devices file hides all volume
+  /// groups but one.
   private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageSystemException {
     guest.shell(
         """

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A process that changes real LVM is killed in the middle of its plan. The next one finds the
-/// plan, knows how far it had come, and finishes it or takes it back.
+/// Kills a process in the middle of a plan on real LVM. The next process must find the plan,
+/// determine its progress, and resume it or roll it back.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("model")
 @Tag("lvm")
@@ -86,8 +86,8 @@ class KilledPlansIT {
     assertThat(guest.output("lvs --noheadings -o lv_tags vg/mine")).isEqualTo("lumeo.managed");
   }
 
-  /// An encrypted volume that is written to grows, is snapshotted, and the snapshot looked into.
-  /// Whatever it is that a kill comes between.
+  /// Extends, snapshots and inspects an encrypted volume under write load, with kills between the
+  /// steps.
   @Test
   void killedWhileItEncryptsOrGrowsWhatIsEncryptedNothingIsLost() throws Exception {
     guest.rig.loadEncryption();
@@ -127,7 +127,7 @@ class KilledPlansIT {
     return new Change.ExtendVolume(guest.uuid(name), mib * MIB, FileSystemResize.GROW);
   }
 
-  /// What the next process finds.
+  /// Returns the unfinished plan that the next process finds.
   private UnfinishedPlan killed(Change change, Moment moment, String command) throws Exception {
     KilledProcess.apply(guest, change, moment, command);
     var unfinished = guest.system.unfinishedPlans();

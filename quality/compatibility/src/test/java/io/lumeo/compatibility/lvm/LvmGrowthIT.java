@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Volumes and their file systems grow on real LVM while they are written to; and what cannot grow
-/// is refused before anything has been touched.
+/// Tests online extension of volumes and file systems on real LVM. Impossible extensions must be
+/// rejected before any change.
 @Order(3)
 @Tag("lvm")
 class LvmGrowthIT {
@@ -81,7 +81,8 @@ class LvmGrowthIT {
     }
   }
 
-  /// What was foretold, and what the group has less: of what lies on two devices, twice as much.
+  /// The predicted effects, including the volume group space used, which doubles for mirrored
+  /// volumes.
   private static final Map<String, List<String>> TAKEN =
       Map.of(
           "wide",
@@ -99,7 +100,7 @@ class LvmGrowthIT {
                   "vg: 32 extents (128 MiB) taken",
                   "vg: 32 extents (128 MiB) less free than before"));
 
-  /// A mount point that a shell would take for orders, quotes, blanks and lines of its own.
+  /// Uses a mount point with shell metacharacters, quotes, spaces and newlines.
   private static void growsWhereverItIsMounted(LvmGuest guest, String name)
       throws StorageSystemException {
     var point = "/mnt/it's \"$(touch pwned)\" `touch pwned` \\ \t\nb;touch pwned";
@@ -134,7 +135,7 @@ class LvmGrowthIT {
       guest.mountNew("ext4", "ext");
       guest.mountNew("xfs", "xfs");
 
-      // Somebody extended the volume and no more.
+      // The volume was extended manually, without its file system.
       guest.shell("lvextend -q -L 80M vg/ext; umount /mnt/ext");
       var wanted = new Change.ExtendVolume(guest.uuid("ext"), 80 * MIB, FileSystemResize.GROW);
       assertThat(guest.apply(wanted).result()).isEqualTo(Result.DONE);

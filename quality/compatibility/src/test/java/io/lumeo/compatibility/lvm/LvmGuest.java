@@ -29,8 +29,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// A guest with one volume group `vg` on its first disk, looked after by an [LvmSystem] as a host
-/// would be, and programs in it that go on writing meanwhile.
+/// A guest with the volume group `vg` on its first disk, managed by an [LvmSystem], with support
+/// for background writers.
 public final class LvmGuest implements AutoCloseable {
   public static final long MIB = 1 << 20;
 
@@ -38,7 +38,7 @@ public final class LvmGuest implements AutoCloseable {
   private final Path directory;
   private final CommandRunner commands;
 
-  /// What each script begins with.
+  /// Prepended to every script.
   private String prelude = "";
 
   public LvmSystem system;
@@ -56,7 +56,7 @@ public final class LvmGuest implements AutoCloseable {
     return boot(directory, UserModeLinuxGuest::commands, diskMib);
   }
 
-  /// A guest that is looked after with other programs than its own.
+  /// Boots a guest that is managed with a different set of tools.
   static LvmGuest boot(
       Path directory, Function<UserModeLinuxGuest, CommandRunner> commands, long... diskMib)
       throws IOException {
@@ -86,7 +86,7 @@ public final class LvmGuest implements AutoCloseable {
     return new LvmGuest(rig, directory, commands.apply(rig));
   }
 
-  /// Has scripts, and whoever looks after it, use the LVM of that directory.
+  /// Makes scripts and the driver use the LVM tools in the given directory.
   LvmGuest withLvmOf(Path programs) {
     prelude =
         """
@@ -100,7 +100,7 @@ public final class LvmGuest implements AutoCloseable {
     return this;
   }
 
-  /// Where its disks, and the state of whoever looks after it, are.
+  /// Returns the directory of the disks and the driver state.
   public Path directory() {
     return directory;
   }
@@ -116,12 +116,12 @@ public final class LvmGuest implements AutoCloseable {
         new Random());
   }
 
-  /// Another process that looks after the same host, with its commands changed so.
+  /// Simulates another managing process, with a wrapped command runner.
   LvmSystem another(UnaryOperator<CommandRunner> changed) {
     return system(changed.apply(commands), directory, 0);
   }
 
-  /// Another process that looks after the same host and keeps so much of each group free.
+  /// Simulates another managing process that reserves a percentage of each volume group.
   LvmSystem keeping(int reservePercent) {
     return system(commands, directory, reservePercent);
   }
@@ -130,30 +130,30 @@ public final class LvmGuest implements AutoCloseable {
     return directory.resolve("vgcfg");
   }
 
-  /// The names of the backups of the group's metadata, the oldest first.
+  /// Returns the names of the volume group's metadata backups, oldest first.
   List<String> backups() throws IOException {
     try (var files = Files.list(backups(directory))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
   public void shell(String script, Object... words) {
     byHand(script, words).expectSuccess();
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
   public String output(String script, Object... words) {
     return byHand(script, words).expectSuccess().stdout().strip();
   }
 
-  /// Runs a script that may fail, as somebody would by hand.
-  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  /// Runs a script that may fail, bypassing Lumeo.
+  @SuppressWarnings("AnnotateFormatMethod") // the scripts come only from tests
   ExternalTool.Result byHand(String script, Object... words) {
     return rig.shell(prelude + script.formatted(words));
   }
 
-  /// What the doctor says of it now.
+  /// Runs the health checks.
   HealthCheckReport examine() throws StorageSystemException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
@@ -193,8 +193,8 @@ public final class LvmGuest implements AutoCloseable {
     return Long.parseLong(status[4].split("/", -1)[0]);
   }
 
-  /// Makes thin devices that LVM does not know of until so many blocks of the pool's metadata are
-  /// in use. `dmsetup` would do it too, in a minute.
+  /// Creates thin devices unknown to LVM until `blocks` metadata blocks are in use. `dmsetup` would
+  /// take a minute.
   void fillMetadata(String pool, long blocks) {
     for (long used = metadataBlocks(pool); used < blocks; used = metadataBlocks(pool)) {
       createThinDevices(pool, 10_000 + used, 10_000 + blocks - 1).expectSuccess();
@@ -227,7 +227,7 @@ public final class LvmGuest implements AutoCloseable {
         lastId);
   }
 
-  /// Makes a file system on `/dev/vg/NAME` and mounts it at `/mnt/NAME`.
+  /// Creates a file system on `/dev/vg/NAME` and mounts it at `/mnt/NAME`.
   public void mountNew(String type, String name) {
     shell("mkfs.%1$s -q /dev/vg/%2$s; mkdir -p /mnt/%2$s", type, name);
     mount(name);
@@ -237,8 +237,7 @@ public final class LvmGuest implements AutoCloseable {
     shell("mount /dev/vg/%1$s /mnt/%1$s", name);
   }
 
-  /// Writes a file again and again and, when it is told to stop, once more; then it reads all that
-  /// is there of them.
+  /// Writes files until stopped, writes one more, and then reads all of them back.
   private static final String WRITER =
       """
       use strict;
@@ -268,9 +267,9 @@ public final class LvmGuest implements AutoCloseable {
       }
       """;
 
-  /// Begins to write files at `/mnt/NAME` one after the other, each on the disk before the next is
-  /// begun, until [#expectWritten]. It is one process that rests between them: the guest has one
-  /// processor, and whoever changes its storage needs that.
+  /// Starts writing and syncing files in `/mnt/NAME` until [#expectWritten] is called. The writer
+  /// is one process that sleeps between files, leaving the guest's only CPU free for storage
+  /// commands.
   public void startWriting(String name) {
     writers++;
     shell(
@@ -283,8 +282,8 @@ public final class LvmGuest implements AutoCloseable {
         name, directory.resolve("writer.pl"));
   }
 
-  /// Ends these writers, none of which may have met an error. Each has written once more since, and
-  /// read all it wrote.
+  /// Stops the writers and asserts that they had no errors. Each writes once more and reads back
+  /// all its data.
   public void expectWritten(String... names) {
     shell(
         """

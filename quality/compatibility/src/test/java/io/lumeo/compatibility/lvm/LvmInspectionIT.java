@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots on real LVM are looked into while their origins are mounted and written to, and nobody
-/// on the host sees it.
+/// Inspects snapshots on real LVM while their origins are mounted and written. The inspection must
+/// be invisible on the host.
 @Tag("lvm")
 @Tag("commands")
 class LvmInspectionIT {
   private static final List<String> ALL = List.of("xfs", "ext", "thick", "thickxfs", "secret");
 
-  /// A name that a shell would take for orders and quotes.
+  /// A name with shell metacharacters and quotes.
   private static final String HOSTILE = "it's $(touch pwned)`touch pwned` \\";
 
   private static final String SUM =
@@ -79,7 +79,7 @@ class LvmInspectionIT {
       guest.apply(snapshot(guest, "secret", null));
       guest.apply(snapshot(guest, "thick", new StoreSize.OfOrigin(60)));
       guest.apply(snapshot(guest, "thickxfs", new StoreSize.OfOrigin(20)));
-      // By hand it would not do: the same file system is mounted already.
+      // A plain mount fails, because the same file system is already mounted.
       guest.shell("mkdir /mnt/look");
       guest.byHand("mount -o ro,norecovery /dev/vg/thickxfs-snap /mnt/look").expectExit(32);
       assertThat(guest.output("dmesg | tail -3")).contains("duplicate UUID");
@@ -107,7 +107,7 @@ class LvmInspectionIT {
     }
   }
 
-  /// Whoever asks the helper need not resolve links first, as an inspection does.
+  /// Unlike an inspection, another client of the helper might not resolve links first.
   private static void theHelperReadsNothingThroughALink(LvmGuest guest) {
     var place = Path.of(CommandAllowlist.INSPECTION_DIRECTORY, "01KJMMANG0HHNSNJRJNVNBSND1");
     guest.shell("mkdir -p %s", place);

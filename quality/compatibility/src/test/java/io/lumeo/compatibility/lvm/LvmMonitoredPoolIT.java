@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pool that LVM extends by itself, and one whose metadata are repaired.
+/// Tests a pool that LVM auto-extends, and a pool metadata repair.
 @Tag("lvm")
 class LvmMonitoredPoolIT {
   @TempDir Path directory;
@@ -45,7 +45,7 @@ class LvmMonitoredPoolIT {
           """);
       assertThat(guest.mib("pool")).as("20 % more, by dmeventd").isEqualTo(240);
 
-      // What it runs, by hand: at 65 % there is nothing to do.
+      // Run the auto-extend command manually: at 65% it does nothing.
       guest.shell("lvextend -q --use-policies vg/pool");
       assertThat(guest.mib("pool")).isEqualTo(240);
       assertThat(guest.apply(new Change.ExtendPoolData(guest.uuid("pool"), 300 * MIB)).result())
@@ -77,7 +77,7 @@ class LvmMonitoredPoolIT {
           .isInstanceOf(Refused.class)
           .hasMessageContaining("was repaired before");
 
-      // Whatever LVM is not told it knows by itself.
+      // LVM uses its built-in defaults for unset options.
       guest.shell("mv /run/lvm-system/lvm.conf /run/lvm.conf");
       var anew = guest.another(UnaryOperator.identity()).inventory();
       assertThat(anew.pool("pool")).isPresent();

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Every kind of change is made by Debian 13's LVM too, whose options, messages and roundings are
-/// not always those of Debian 12's. What is looked at by hand is looked at with the latter. That
-/// nothing is lost by any of them is for the tests with the host's own LVM to see.
+/// Applies every kind of change with Debian 13's LVM, whose options, messages and rounding
+/// sometimes differ from Debian 12's. Results are checked with Debian 12's tools. The tests with
+/// the host's LVM cover data integrity.
 @Order(8)
 @Tag("lvm")
 class LvmOfDebian13IT {

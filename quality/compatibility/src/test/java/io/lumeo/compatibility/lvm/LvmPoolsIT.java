@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Pools and groups on real LVM: made, filled, extended, trimmed, and gone back to.
+/// Tests creating, filling, extending, trimming and restoring pools and volume groups on real LVM.
 @Order(4)
 @Tag("lvm")
 class LvmPoolsIT {
@@ -81,7 +81,7 @@ class LvmPoolsIT {
       var extended = guest.apply(new Change.ExtendPoolMetadata(guest.uuid("pool"), 16 * MIB));
       assertThat(guest.mib("pool_tmeta")).isEqualTo(16);
       assertThat(guest.mib("lvol0_pmspare")).isEqualTo(16);
-      // The index of 3,072 more blocks, which the plan has foretold; the writers take a few.
+      // The index of 3,072 more blocks, as the plan predicted; the writers use a few more.
       assertThat(guest.metadataBlocks("pool") - blocks).isBetween(100L, 1000L);
       assertThat(extended.result()).isEqualTo(Result.DONE);
       goesOnWhenItIsExtendedAfterItWasFull(guest);
@@ -109,8 +109,7 @@ class LvmPoolsIT {
         .isEqualTo(HealthStatus.State.OUT_OF_SPACE);
   }
 
-  /// Whoever writes to a pool that queues when it is full waits until it is extended, and sees no
-  /// error.
+  /// Writes to a full pool in queue mode block without error until the pool is extended.
   private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest)
       throws StorageSystemException {
     guest.shell(
@@ -133,7 +132,7 @@ class LvmPoolsIT {
         """);
   }
 
-  /// One for each change of the group's metadata, and LVM can read each.
+  /// Expects one backup per metadata change, each readable by LVM.
   private void expectBackups(LvmGuest guest) throws IOException {
     assertThat(guest.backups())
         .extracting(name -> name.split("\\.", -1)[2])
@@ -154,7 +153,7 @@ class LvmPoolsIT {
     }
   }
 
-  /// In percent of the pool.
+  /// Returns the usage as a percentage of the pool.
   private static long used(LvmGuest guest) {
     return (long) Double.parseDouble(guest.output("lvs --noheadings -o data_percent vg/pool"));
   }
@@ -188,7 +187,7 @@ class LvmPoolsIT {
       assertThat(guest.apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).isEqualTo("foreign");
 
-      // Even that can be undone, as long as nothing has been made there since.
+      // Even this can be undone, as long as the space has not been reused.
       guest.shell("lvchange -an vg/foreign");
       var backup = guest.output("ls -t %s | grep purge | head -1", directory.resolve("vgcfg"));
       var restored = guest.apply(new Change.RestoreGroupMetadata(guest.group(), backup));
@@ -198,7 +197,7 @@ class LvmPoolsIT {
       assertThat(name).startsWith("lumeo-trash-");
       guest.shell("mount /dev/vg/ours /mnt/mine; grep -q here /mnt/mine/file; umount /mnt/mine");
 
-      // As if vg/foreign had been brought here by pvmove since.
+      // Simulate a later pvmove of vg/foreign to this location.
       guest.shell("sed -i 's/\"pv0\", 0$/\"pv0\", 100/' %s", directory.resolve("vgcfg/" + backup));
       guest.shell("lvchange -an vg/ours");
       assertThatThrownBy(() -> guest.apply(new Change.RestoreGroupMetadata(guest.group(), backup)))

@@ -69,7 +69,7 @@ class LvmQuirksIT {
     guest.shell("lvextend -q -L +9000M vg/snap");
     assertThat(guest.mib("snap")).isEqualTo(24);
 
-    // How far depends on its chunks: of the usual ones it would have 515 extents.
+    // The limit depends on the chunk size; the default would give 515 extents.
     guest.shell("lvcreate -q -y -L 2G -n large vg; lvcreate -q -s -c 64k -l 5 -n wide vg/large");
     var all = new Change.ExtendSnapshotStore(guest.uuid("wide"), 9000 * LvmGuest.MIB);
     assertThat(guest.apply(all).result()).isEqualTo(Result.DONE);
@@ -92,7 +92,7 @@ class LvmQuirksIT {
         .contains("Unable to merge invalidated snapshot LV");
   }
 
-  /// Kernels from 6.8 on count how often it is frozen; for older ones see [LvmSnapshotsIT].
+  /// Kernels since 6.8 count nested freezes; for older ones see [LvmSnapshotsIT].
   @Test
   void aSnapshotOfAFrozenFileSystemLeavesItFrozen() throws StorageSystemException {
     guest.shell("lvcreate -q -y -L 20M -n cold vg");
@@ -221,7 +221,7 @@ class LvmQuirksIT {
     guest.mount("files");
   }
 
-  // --- what LVM says
+  // --- LVM output
 
   @Test
   void aQuestionThatNobodyHearsIsAnsweredNo() throws Exception {

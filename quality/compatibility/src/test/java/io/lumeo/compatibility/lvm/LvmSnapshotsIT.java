@@ -24,8 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots on real LVM: taken while their origins are written to, sized, filled, merged and
-/// thrown away.
+/// Tests creating (under write load), sizing, filling, merging and deleting snapshots on real LVM.
 @Order(5)
 @Tag("lvm")
 class LvmSnapshotsIT {
@@ -55,7 +54,7 @@ class LvmSnapshotsIT {
       guest.apply(new Change.ExtendSnapshotStore(guest.uuid("day"), 9000 * MIB));
       assertThat(guest.mib("day")).isEqualTo(204); // all of the origin, with its tables
 
-      // One that is too small for what is written meanwhile.
+      // A snapshot too small for the concurrent writes.
       guest.apply(snapshot(guest, "data", "small", new StoreSize.Bytes(4 * MIB)));
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=12 conv=fsync");
       assertThat(guest.volume("small").health().state()).isEqualTo(HealthStatus.State.INVALID);
@@ -70,7 +69,7 @@ class LvmSnapshotsIT {
           .hasMessageContaining("content is permanently lost");
       remove(guest, "small");
 
-      // The origins are written to, so the merges wait, and nothing is lost by that.
+      // The origins are in use, so the merges are deferred without data loss.
       for (var name : List.of("data", "files")) {
         guest.shell("echo later > /mnt/%s/later", name);
       }
@@ -80,7 +79,7 @@ class LvmSnapshotsIT {
           guest, new Change.RollBack(guest.uuid("files"), guest.uuid("week"), false, null));
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
           .isInstanceOf(StorageSystemException.Busy.class);
-      // As slow as those of large volumes are.
+      // Make the merges as slow as those of large volumes.
       guest.shell("echo 10 >/sys/module/dm_snapshot/parameters/snapshot_copy_throttle");
       guest.expectWritten("data", "files");
       guest.shell("test -e /mnt/data/later; test -e /mnt/files/later; umount /mnt/data /mnt/files");
@@ -124,7 +123,8 @@ class LvmSnapshotsIT {
     assertThat(guest.output("lvs --noheadings -o lv_uuid vg")).doesNotContain(uuid);
   }
 
-  /// What was overwritten since is the snapshot's alone. The metadata that tell it are let go of.
+  /// Overwritten blocks are exclusive to the snapshot. The metadata snapshot used to count them is
+  /// released.
   private static void expectItsSpaceIsKnown(LvmGuest guest) throws StorageSystemException {
     guest.shell("dd if=/dev/urandom of=/mnt/data/kept bs=1M count=4 conv=notrunc,fsync");
     var pool = guest.system.inventory().pool("pool").orElseThrow();
@@ -196,7 +196,7 @@ class LvmSnapshotsIT {
           umount /mnt/data
           """);
 
-      // LVM has forgotten whose snapshots these are; the tags have not.
+      // LVM no longer records the origin of these snapshots, but the tags do.
       assertThat(guest.output("lvs --noheadings -o origin vg/two")).isEmpty();
       assertThat(guest.volume("two").origin()).isEqualTo(data);
       assertThat(guest.volume("one").uuid()).isEqualTo(one);
@@ -219,7 +219,7 @@ class LvmSnapshotsIT {
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=75 conv=fsync; sync");
       guest.apply(
           new Change.SetAutoExtend(
-              guest.uuid("pool"), null)); // at no fill, whatever the host's settings say
+              guest.uuid("pool"), null)); // at any usage level, regardless of the host's settings
       guest.apply(snapshot(guest, "data", "allowed", null));
       guest.shell("lvcreate -q -s -n allowed-too vg/data");
       guest.shell(
@@ -335,8 +335,8 @@ class LvmSnapshotsIT {
     }
   }
 
-  /// LVM freezes by itself, which kernels before 6.8 refuse where somebody has done so already. By
-  /// hand that leaves a device behind that keeps the group from being deactivated.
+  /// LVM freezes the file system itself, which kernels before 6.8 reject if it is already frozen.
+  /// With plain LVM, that leaks a device that blocks deactivation of the volume group.
   @Test
   void aFrozenFileSystemIsBusyForDebian12sKernelAndNothingIsLeftOfTheAttempt()
       throws IOException, StorageSystemException {

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
-/// The same of Debian 13's LVM.
+/// Runs the LVM quirk tests with Debian 13's LVM.
 @Tag("lvm")
 @Nightly
 class NewerLvmQuirksIT extends LvmQuirksIT {

@@ -19,21 +19,21 @@ import java.util.Map;
 ///
 /// @param values by path: `vg/logical_volumes/data/id`
 record OnDiskVolumeGroup(String name, Map<String, String> values) {
-  /// Where LVM puts its first metadata area, and what a header of one takes.
+  /// The offset of LVM's first metadata area, and the size of its header.
   private static final int AREA = 4096;
 
   private static final int HEADER_BYTES = 512;
   private static final String MAGIC = " LVM2 x[5A%r0N*>";
 
-  /// `mda_header` of lvm2: a checksum, 16 bytes of magic, a version, the area's place and size, and
-  /// where in it the text lies now.
+  /// The layout of lvm2's `mda_header`: checksum, 16-byte magic, version, area offset and size, and
+  /// location of the current text.
   private static final int MAGIC_AT = 4;
 
   private static final int SIZE_AT = 32;
   private static final int TEXT_AT = 40;
   private static final int LENGTH_AT = 48;
 
-  /// The group that has the disk.
+  /// Reads the volume group that owns the disk.
   static OnDiskVolumeGroup read(Path disk) {
     try (var file = FileChannel.open(disk)) {
       var header = read(file, AREA, HEADER_BYTES);
@@ -45,7 +45,7 @@ record OnDiskVolumeGroup(String name, Map<String, String> values) {
       long begin = header.getLong(TEXT_AT);
       long length = header.getLong(LENGTH_AT);
       long beforeItsEnd = Math.min(length, header.getLong(SIZE_AT) - begin);
-      // What does not fit goes on behind the header.
+      // The text wraps around to just after the header.
       return parse(
           text(file, AREA + begin, beforeItsEnd)
               + text(file, AREA + HEADER_BYTES, length - beforeItsEnd));
@@ -100,7 +100,7 @@ record OnDiskVolumeGroup(String name, Map<String, String> values) {
     return value("id");
   }
 
-  /// The uuid by which Lumeo knows a volume, hidden ones included.
+  /// Returns Lumeo's UUID for a volume, which may be hidden.
   String uuid(String volume) {
     var tags = values.getOrDefault("%s/logical_volumes/%s/tags".formatted(name, volume), "");
     return VolumeTags.identityIn(List.of(tags.split("[\\[\\], ]+")))

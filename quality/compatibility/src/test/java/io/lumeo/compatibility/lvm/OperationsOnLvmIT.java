@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The operations suite on real LVM, ext4 in its volumes and a writer in one of them. Another
-/// writes to an XFS beside them.
+/// Runs the operations suite on real LVM with ext4 volumes, one under write load. Another writer
+/// uses a separate XFS volume.
 @Order(1)
 @Tag("lvm")
 @Tag("policies")

@@ -21,7 +21,7 @@ public final class PartitionedDisk {
 
   private PartitionedDisk() {}
 
-  /// Makes its image in a directory.
+  /// Creates the disk image in a directory.
   public static Path image(Path directory) {
     var script =
         """
@@ -41,7 +41,7 @@ public final class PartitionedDisk {
     return directory.resolve("guest.img");
   }
 
-  /// Asks for everything, through a link that on the host leads to the host's `/etc`.
+  /// Requests every check, through a link that would resolve to the host's `/etc` on the host.
   public static InspectionRequest request(String snapshot, Path out) {
     return new InspectionRequest(
         snapshot,
@@ -52,7 +52,7 @@ public final class PartitionedDisk {
         out);
   }
 
-  /// What must come of that [#request].
+  /// Asserts the expected result of [#request].
   public static void expect(InspectionReport found, Path out) {
     assertThat(found.checks())
         .as(found.toString())

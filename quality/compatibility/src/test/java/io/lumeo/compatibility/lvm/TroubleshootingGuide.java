@@ -10,17 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// `docs/how-to/troubleshooting.md`: its sections by heading, each with what the doctor says of the
-/// failure and the commands of its `bash` blocks, with what they print where an `output` block
-/// follows.
+/// The parsed `docs/how-to/troubleshooting.md`. Each section has a `doctor` problem code, the
+/// commands of its `bash` blocks and any expected `output` blocks.
 record TroubleshootingGuide(Map<String, Section> sections) {
   private static final Pattern DOCTOR = Pattern.compile("Doctor: `([a-z-]+)`.*");
 
-  /// One failure.
+  /// One failure scenario.
   ///
-  /// @param trouble the doctor's code for it, empty when the doctor does not see it
+  /// @param trouble the problem code; empty if `doctor` does not detect it
   record Section(String trouble, List<ExecutableDocPage.Step> steps) {
-    /// Whether something is mended here.
+    /// Returns whether the section has repair steps.
     boolean isFailure() {
       return !steps.isEmpty();
     }
@@ -77,7 +76,7 @@ record TroubleshootingGuide(Map<String, Section> sections) {
     }
   }
 
-  /// The columns of a table are as wide as they need to be.
+  /// Collapses whitespace, because column widths vary.
   static String oneSpace(String line) {
     return line.strip().replaceAll("\\s+", " ");
   }

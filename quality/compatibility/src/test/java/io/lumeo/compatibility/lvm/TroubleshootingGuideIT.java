@@ -33,14 +33,14 @@ class TroubleshootingGuideIT {
 
   @TempDir Path directory;
 
-  /// Makes a failure, or looks whether it is mended.
+  /// Causes a failure or verifies its repair.
   @FunctionalInterface
   private interface Act {
     void on(LvmGuest guest) throws IOException;
   }
 
-  /// @param make in a group `vg` on the first disk, the second being free
-  /// @param mended fails unless all is as it should be
+  /// @param make causes the failure in `vg` on the first disk; the second disk is free
+  /// @param mended asserts that the failure is repaired
   private record Failure(Act make, Act mended) {}
 
   private Map<String, Failure> failures() {
@@ -211,7 +211,7 @@ class TroubleshootingGuideIT {
     }
   }
 
-  /// The page's names for what the guest has.
+  /// Replaces the page's example names with the guest's.
   private static String inGuest(LvmGuest guest, String text) {
     return text.replace("/dev/sdb", guest.rig.disk(1)).replace("/etc/lvm", "/run/lvm-system");
   }
@@ -237,7 +237,7 @@ class TroubleshootingGuideIT {
         .isTrue();
   }
 
-  // --- parts of failures
+  // --- failure helpers
 
   private static void keepBackups(LvmGuest guest) {
     guest.shell("sed -i 's/backup=0 archive=0/backup=1 archive=1/' /run/lvm-system/lvm.conf");
@@ -269,20 +269,20 @@ class TroubleshootingGuideIT {
     assertThat(Long.parseLong(size)).isGreaterThan(mib);
   }
 
-  // --- what only a fault of the metadata's device does
+  // --- metadata device faults
 
   private static final int SUPERBLOCK_BYTES = 4096;
   private static final int CHECKSUM_SALT = 160774;
   private static final int FLAGS = 4;
   private static final int NEEDS_CHECK = 1;
 
-  /// Of the data space map, in the superblock: behind its root come two counts of blocks.
+  /// The superblock offset of the data space map's bitmap root, which follows two block counts.
   private static final int BITMAP_ROOT = 64 + 16;
 
   private Path disk = Path.of("");
 
-  /// Sets the mark that the kernel sets when it could not write metadata. A check at the start may
-  /// clear it, so this start goes without.
+  /// Sets the flag that the kernel sets after a metadata write error. Activation skips the check,
+  /// which might clear it.
   private void markForCheck(LvmGuest guest) throws IOException {
     try (var file = poolAtRest(guest)) {
       long at = metadataOffset(guest);
@@ -302,7 +302,7 @@ class TroubleshootingGuideIT {
         """);
   }
 
-  /// Overwrites a block that says which data blocks are in use; what maps them is whole.
+  /// Overwrites a block of the data space map. The mappings stay intact.
   private void damage(LvmGuest guest) throws IOException {
     try (var file = poolAtRest(guest)) {
       long at = metadataOffset(guest);
@@ -312,7 +312,7 @@ class TroubleshootingGuideIT {
     }
   }
 
-  /// The guest's disk, after a pool on it was made, used and stopped.
+  /// Opens the guest's disk after creating, using and deactivating a pool on it.
   private RandomAccessFile poolAtRest(LvmGuest guest) throws IOException {
     thinVolume(guest, "-L 100M --poolmetadatasize 4M -V 100M");
     guest.shell("umount /mnt/data; vgchange -q -an vg; sync");

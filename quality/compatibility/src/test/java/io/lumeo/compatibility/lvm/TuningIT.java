@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Studies on real LVM with a real fio, both in the rig. With `-Drewrite` they measure longer and
-/// write the figures of `docs/how-to/tuning.md`.
+/// Runs the tuning benchmarks with real LVM and fio in a guest. With `-Drewrite` they run longer
+/// and update `docs/how-to/tuning.md`.
 @Order(8)
 @Tag("tuning")
 class TuningIT {
@@ -88,7 +88,7 @@ class TuningIT {
         throws IOException, StorageSystemException;
   }
 
-  /// Runs a study, which must keep its results and leave the host as it was.
+  /// Runs a benchmark, which must store its results and leave the host unchanged.
   private TuningReport study(
       Measurement measurement, String name, Function<TuningReport, String> table)
       throws IOException, StorageSystemException {
@@ -131,7 +131,7 @@ class TuningIT {
     guest.shell("sha256sum -c --quiet /run/sum");
   }
 
-  /// What is left of a study that was killed is found by its tags.
+  /// The leftovers of a killed benchmark are found by their tags.
   @Test
   void whatAKilledStudyLeftIsRemoved() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300, 100);

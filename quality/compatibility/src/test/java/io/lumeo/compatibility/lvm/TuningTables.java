@@ -11,14 +11,14 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The figures of `docs/how-to/tuning.md`: each as a multiple of the first of its column, since the
-/// rig's own speed says nothing.
+/// Renders the tables of `docs/how-to/tuning.md`. Values are relative to the first in each column,
+/// because the guest's absolute speed is meaningless.
 final class TuningTables {
   private static final Path PAGE = Path.of("docs/how-to/tuning.md");
 
   private TuningTables() {}
 
-  /// Puts what was measured between the marks of the page.
+  /// Writes a table between its markers in the page.
   static void write(String mark, String table) throws IOException {
     var file = RepositoryPaths.path(PAGE);
     Files.writeString(file, between(Files.readString(file), mark, table));

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pool that real LVM made, opened by us where it lies: its `_tmeta` and `_tdata` are windows of
-/// the physical volume. LVM activates it again afterwards.
+/// Opens a pool created by real LVM in place, with `_tmeta` and `_tdata` as ranges of the physical
+/// volume. LVM then reactivates it.
 @Tag("thin")
 class WeAcceptLvmsPoolIT {
   private static final long MIB = 1 << 20;
@@ -84,7 +84,7 @@ class WeAcceptLvmsPoolIT {
           content,
           directory.resolve("files"));
 
-      // LVM does not know this one; it must not mind it.
+      // LVM must tolerate this unknown device.
       open.pool().createSnapshot(new ThinId(4711), new ThinId(2));
       first.discard(0, SIZE);
       DeviceContents.load(directory.resolve("before.ext4"), first);
@@ -137,7 +137,7 @@ class WeAcceptLvmsPoolIT {
     }
   }
 
-  /// Where on the physical volume a logical volume lies.
+  /// The location of a logical volume on the physical volume.
   private record Window(long startBytes, long sizeBytes) {
     /// `0 16384 linear 98:0 2048`: one line, as there is one segment.
     private static final Pattern LINEAR = Pattern.compile("0 (\\d+) linear \\d+:\\d+ (\\d+)");

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [FileDevice] where an ordinary file cannot take it: on block devices, on a full file system and
-/// on a disk that fails. Needs root.
+/// Tests [FileDevice] on block devices, a full file system and a failing disk. Needs root.
 @Tag("block")
 class FileDeviceOnRealDevicesIT {
   private static final int MIB = 1 << 20;
@@ -72,7 +71,7 @@ class FileDeviceOnRealDevicesIT {
     }
   }
 
-  /// As a file of a pool is that the kernel's device mapper has open through loop devices.
+  /// This happens when device mapper has a pool's files open through loop devices.
   @Test
   void aFileThatTheKernelUsesThroughALoopDeviceIsNotLocked() throws IOException {
     var backing = directory.resolve("backing");
@@ -146,7 +145,7 @@ class FileDeviceOnRealDevicesIT {
     }
   }
 
-  /// The same bytes by two names: through a loop device, and through the file it shows.
+  /// A loop device and its backing file are two names for the same data.
   @Test
   void aLoopDeviceAndItsFileAreNotLockedBoth() throws IOException {
     var backing = directory.resolve("backing");

@@ -24,14 +24,14 @@ public final class FileSystemImage {
     }
   }
 
-  /// Makes a file system of that size that holds what is in `content`.
+  /// Creates a file system of the given size from the directory `content`.
   static Path make(Path image, long sizeBytes, Path content) throws IOException {
     FileDevice.create(image, sizeBytes).close();
     ExternalTool.named("mkfs.ext4").run("-q", "-d", content, image).expectSuccess();
     return image;
   }
 
-  /// Fails unless the image is a sound file system that holds exactly the files in `expected`.
+  /// Asserts that the file system is consistent and contains exactly the files in `expected`.
   public static void expectFiles(Path image, Path expected, Path scratch) throws IOException {
     ExternalTool.named("e2fsck").run("-f", "-n", image).expectSuccess();
     Files.createDirectory(scratch);

@@ -4,7 +4,7 @@ import io.lumeo.testing.ExternalTool;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A file system: how it is made, checked, and mounted beside a copy of itself.
+/// A file system type, with its commands and options for creating, checking and mounting it.
 enum FileSystemKind {
   EXT4("mkfs.ext4 -q", "e2fsck -f -n", "defaults", "ro,noload"),
   XFS("mkfs.xfs -q -f", "xfs_repair -n", "nouuid", "ro,nouuid,norecovery");
@@ -21,22 +21,22 @@ enum FileSystemKind {
     this.mountOfSnapshot = mountOfSnapshot;
   }
 
-  /// Makes an empty one on the block device.
+  /// Creates an empty file system on the device.
   void make(String device) {
     run(make, device);
   }
 
-  /// Fails the test unless the one on the block device is sound; nothing is repaired.
+  /// Asserts that the file system is consistent, without repairing it.
   void expectClean(String device) {
     run(check, device);
   }
 
-  /// The mount options under which it can be written while a copy of it is mounted as well.
+  /// Returns the options for a writable mount while a copy is also mounted.
   String mount() {
     return mount;
   }
 
-  /// The mount options for one that cannot be written.
+  /// Returns the mount options for a read-only device.
   String mountOfSnapshot() {
     return mountOfSnapshot;
   }

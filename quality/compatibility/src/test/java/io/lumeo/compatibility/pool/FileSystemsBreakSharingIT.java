@@ -57,7 +57,7 @@ class FileSystemsBreakSharingIT {
       overwriteHalf(content, 12);
 
       settle(kind, mounts, device);
-      // The file system's journal goes round, and the time of each file is written.
+      // Allow for journal writes and timestamp updates.
       assertThat(pool.mappedBytes("vol0")).isLessThan(mappedBefore + 4 * MIB);
       expectSame(content, mounts.mount(device, kind.mount()));
     }
@@ -94,7 +94,7 @@ class FileSystemsBreakSharingIT {
     }
   }
 
-  /// Makes the file system on the volume with files in it. Answers a directory with the same files.
+  /// Creates and populates the file system. Returns a directory with the same files.
   private Path fill(FileSystemKind kind, HostMounts mounts) throws IOException {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(11), FILES);
@@ -104,11 +104,11 @@ class FileSystemsBreakSharingIT {
     ExternalTool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
     settle(kind, mounts, device);
     mounts.undoLast(); // the loop device
-    mounts.undoLast(); // and what is under it
+    mounts.undoLast(); // and its backing export
     return content;
   }
 
-  /// Unmounts what was mounted last, and fails the test unless the file system is sound.
+  /// Unmounts the latest mount and asserts that the file system is consistent.
   private static void settle(FileSystemKind kind, HostMounts mounts, String device) {
     mounts.undoLast();
     ExternalTool.named("blockdev").run("--flushbufs", device).expectSuccess();
@@ -121,7 +121,7 @@ class FileSystemsBreakSharingIT {
     return copy;
   }
 
-  /// Writes other bytes over half of each file, from a quarter of it on.
+  /// Overwrites the middle half of each file.
   private static void overwriteHalf(Path dir, int seed) throws IOException {
     var random = new Random(seed);
     try (var files = Files.walk(dir)) {

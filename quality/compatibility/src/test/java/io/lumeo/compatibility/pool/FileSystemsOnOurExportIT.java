@@ -21,14 +21,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// File systems made and mounted on our exports by this machine's own kernel.
+/// Tests file systems on Lumeo's exports with this machine's kernel.
 @Tag("thin")
 @Tag("nbd")
 public class FileSystemsOnOurExportIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 512 * MIB;
 
-  /// A file system, how it is made, how it is mounted beside a copy of itself, how it is checked.
+  /// A file system type, with its commands and options for creating, mounting and checking it.
   enum Kind {
     EXT4("mkfs.ext4 -q", "ro,noload", "e2fsck -f -n"),
     XFS("mkfs.xfs -q -f", "ro,nouuid,norecovery", "xfs_repair -n");
@@ -47,7 +47,7 @@ public class FileSystemsOnOurExportIT {
   @TempDir Path directory;
   private ServedVolumes served;
 
-  /// What the suite is run on.
+  /// Returns the system under test.
   public ServedVolumes serveIn(Path dir) throws IOException {
     return ServedPool.in(dir);
   }
@@ -128,7 +128,7 @@ public class FileSystemsOnOurExportIT {
     }
   }
 
-  /// XFS frees what was removed in the background: the first trim may come too early.
+  /// XFS frees deleted files in the background, so the first trim may be too early.
   private void trimUntilLessThan(long bytes, Path mounted) throws IOException {
     var end = System.nanoTime() + TestTimeouts.HANG.toNanos();
     do {
@@ -137,7 +137,7 @@ public class FileSystemsOnOurExportIT {
     assertThat(served.mappedBytes("vol0")).isLessThan(bytes);
   }
 
-  /// Writes other bytes over those of every file, where they lie. Returns how many.
+  /// Overwrites every file in place and returns the number of bytes written.
   private static long overwriteAll(Path dir) throws IOException {
     var random = new Random(13);
     long overwritten = 0;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Our exports under fio, which writes blocks that carry their own checksums and reads them again.
+/// Tests Lumeo's exports with fio, which writes checksummed blocks and verifies them.
 @Tag("thin")
 @Tag("nbd")
 public class FioVerifiesOurExportIT {
@@ -27,7 +27,7 @@ public class FioVerifiesOurExportIT {
   @TempDir Path directory;
   private ServedVolumes served;
 
-  /// What the suite is run on.
+  /// Returns the system under test.
   public ServedVolumes serveIn(Path dir) throws IOException {
     return ServedPool.in(dir);
   }

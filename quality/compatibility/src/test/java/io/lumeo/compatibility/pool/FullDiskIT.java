@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Pools on a disk that is too small or has become full: a small tmpfs. One line, exit code 12, and
-/// nothing left behind. Needs root.
+/// Tests pools on a tmpfs that is too small or full. Commands must print a one-line error, exit
+/// with code 12 and leave nothing behind. Needs root.
 @Tag("cli")
 @Tag("service")
 class FullDiskIT {
@@ -74,7 +74,7 @@ class FullDiskIT {
     assertThat(directory).isEmptyDirectory();
   }
 
-  /// The data file is sparse: that the disk below is full shows when it is written.
+  /// The data file is sparse, so a full disk is detected only on write.
   @Test
   void writesFailOneByOneWhenTheDiskBelowIsFullAndGoOnWhenItIsNot() throws IOException {
     try (var up = LumeoUpProcess.in(disk.resolve("data"))) {

@@ -36,7 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Pools that we made, activated by the kernel's dm-thin, changed there, and opened by us again.
+/// Verifies that the kernel's dm-thin can activate and modify Lumeo's pools, and that Lumeo can
+/// reopen them.
 @Tag("persistent-data")
 @Tag("thin")
 class KernelAcceptsOurPoolIT {
@@ -127,7 +128,8 @@ class KernelAcceptsOurPoolIT {
     expectRepairToFindTheKernelsSnapshot(files);
   }
 
-  /// The closing note is from before the kernel's commits, and the catalog lacks its snapshot.
+  /// The shutdown record predates the kernel's commits, and the catalog lacks the kernel's
+  /// snapshot.
   private static void expectRepairToFindTheKernelsSnapshot(PoolFiles files) throws IOException {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
@@ -139,7 +141,7 @@ class KernelAcceptsOurPoolIT {
     }
   }
 
-  /// As the guest changed the file system.
+  /// Applies the same changes that the guest made to the file system.
   private static void change(Path content) throws IOException {
     var copied = Files.createDirectory(content.resolve("copied"));
     try (var files = Files.list(content.resolve("d0"))) {
@@ -166,7 +168,7 @@ class KernelAcceptsOurPoolIT {
     String ourThin;
     try (var open = OpenPool.on(metadata, data)) {
       var pool = open.pool();
-      // The guest's disks take no discard as large as a block, and its kernel says so.
+      // The guest's disks do not support block-sized discards, and its kernel reports that.
       pool.setOptions(pool.options().withDiscard(DiscardMode.NO_PASSDOWN));
       pool.message("create_thin 3");
       pool.message("set_transaction_id 0 7");
@@ -194,7 +196,7 @@ class KernelAcceptsOurPoolIT {
     ThinTools.expectClean(metadata);
   }
 
-  /// With two sectors more than its last block, a low-water mark and a feature. Returns its line.
+  /// Creates a pool with two trailing sectors, a low-water mark and a feature. Returns its line.
   private static String makeThePoolOfTheWalkthrough(PoolFiles files) throws IOException {
     var options =
         PoolOptions.DEFAULT
@@ -213,7 +215,7 @@ class KernelAcceptsOurPoolIT {
     }
   }
 
-  /// What the page tells the kernel, word for word but for the names of the disks.
+  /// Runs the page's commands verbatim, except for the disk names.
   private static String activatedByItsTable(UserModeLinuxGuest guest) throws IOException {
     var page = RepositoryPaths.path(Path.of("docs/tutorials/dm-thin.md"));
     var table =
@@ -295,12 +297,12 @@ class KernelAcceptsOurPoolIT {
     ThinTools.expectClean(metadata);
   }
 
-  /// A sector that no other write has.
+  /// Returns a sector with unique contents.
   private static MemorySegment stamp(int number) {
     return MemorySegment.ofArray(DeviceContents.random(new Random(number), 512));
   }
 
-  /// The first 64 MiB in short.
+  /// Returns a digest of the first 64 MiB.
   private static String sampled(KernelPool kernel, int id) {
     return kernel
         .guest()
@@ -314,8 +316,8 @@ class KernelAcceptsOurPoolIT {
     return DeviceContents.sha256(new SliceDevice(device, 0, 64 * MIB));
   }
 
-  /// Ours, the kernel's, ours, the kernel's, ours: each changes what the other left, and a plain
-  /// model says what must be there.
+  /// Lumeo and the kernel alternately modify the pool, and the contents are checked against a
+  /// model.
   @SeededTest(seeds = 1)
   void historiesGoBackAndForth(Random random) throws IOException {
     var metadata = directory.resolve("pool.meta");
@@ -338,7 +340,7 @@ class KernelAcceptsOurPoolIT {
     }
   }
 
-  /// What every device must hold, and what happens to them.
+  /// The expected contents of all devices, and the operations on them.
   private final class Model {
     private static final int SIZE = 8 << 20;
 

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A pool that the kernel's dm-thin has active in a guest, on the same two files that our engine
-/// uses before and after.
+/// A pool activated by the kernel's dm-thin in a guest, on the same two files that Lumeo's engine
+/// uses.
 public final class KernelPool implements AutoCloseable {
   private static final int SECTOR_BYTES = 512;
 
@@ -21,13 +21,13 @@ public final class KernelPool implements AutoCloseable {
     this.blockBytes = blockBytes;
   }
 
-  /// Boots a guest and activates the pool in it; a metadata file of zeroes is formatted by that.
+  /// Boots a guest and activates the pool. A zeroed metadata file is formatted.
   public static KernelPool activate(Path metadata, Path data, long blockBytes) throws IOException {
     return activate(List.of(metadata, data), blockBytes, Files.size(data));
   }
 
-  /// As above, with only the first `dataBytes` of the data file given to the pool; files after the
-  /// first two are further disks of the guest.
+  /// Activates the pool on the first `dataBytes` of the data file. Files after the first two become
+  /// additional guest disks.
   static KernelPool activate(List<Path> disks, long blockBytes, long dataBytes) {
     var pool = new KernelPool(UserModeLinuxGuest.boot(disks), blockBytes);
     pool.create(dataBytes);
@@ -62,7 +62,7 @@ public final class KernelPool implements AutoCloseable {
     reload(newDataBytes, features.toArray(String[]::new));
   }
 
-  /// Gives the active pool another size of data and other features.
+  /// Reloads the active pool with a new data size and features.
   void reload(long newDataBytes, String... wanted) {
     features = List.of(wanted);
     guest.run("dmsetup", "suspend", "pool").expectSuccess();
@@ -78,7 +78,7 @@ public final class KernelPool implements AutoCloseable {
     guest.run("dmsetup", "message", "pool", "0", message).expectSuccess();
   }
 
-  /// What comes after `0 <length> thin-pool` in the status.
+  /// Returns the status text after `0 <length> thin-pool`.
   public String statusLine() {
     return guest
         .run("dmsetup", "status", "pool")
@@ -88,12 +88,12 @@ public final class KernelPool implements AutoCloseable {
         .replaceFirst("^0 \\d+ thin-pool ", "");
   }
 
-  /// Makes the thin device of that id `/dev/mapper/v<id>`.
+  /// Activates a thin device as `/dev/mapper/v<id>`.
   public void open(int id, long sizeBytes) {
     open(id, sizeBytes, "");
   }
 
-  /// As above, with the guest's disk of that index as its external origin.
+  /// Activates a thin device with the given guest disk as its external origin.
   void openOverOrigin(int id, long sizeBytes, int disk) {
     open(id, sizeBytes, " " + guest.disk(disk));
   }

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `kill -9` of a real `lumeo up` under load, again and again on the same pool.
+/// Repeatedly kills a real `lumeo up` under load with SIGKILL, reusing the pool.
 ///
-/// Writers stamp every sector with its place and an ever higher version. After each kill a sector
-/// must hold a version that is at least the one its writer's last good flush covered and at most
-/// the last one that was sent, and the snapshots of earlier rounds must not have changed.
+/// Writers stamp each sector with its offset and an increasing version. After each kill, the
+/// version must be between the last one flushed and the last one sent, and earlier snapshots must
+/// be unchanged.
 @Tag("thin")
 @Tag("nbd")
 class KilledServerDurabilityIT {
@@ -45,7 +45,7 @@ class KilledServerDurabilityIT {
   private static final int PIECE = 4096;
   private static final int PIECES_PER_WRITER = 512;
 
-  /// Far apart, so that pieces of one data block and of many are written.
+  /// Spaced so that writes hit both the same data block and different ones.
   private static final long PIECE_DISTANCE = 20_480;
 
   private static final long WRITER_BYTES = PIECES_PER_WRITER * PIECE_DISTANCE;
@@ -69,7 +69,7 @@ class KilledServerDurabilityIT {
     }
   }
 
-  /// Starts the server, waits until the writers have made so many writes, and kills it meanwhile.
+  /// Starts the server and kills it under load after the given number of writes.
   private void killUnderLoad(Path pool, List<Writer> writers, int writeCount) throws Exception {
     var socket = pool.resolve("nbd.sock");
     Files.deleteIfExists(socket);
@@ -119,12 +119,12 @@ class KilledServerDurabilityIT {
     }
   }
 
-  /// Of where the writers write.
+  /// Returns a checksum of the written area.
   private static long digest(BlockDevice device) throws IOException {
     return DeviceContents.crc32c(new SliceDevice(device, 0, WRITERS * WRITER_BYTES));
   }
 
-  /// One connection with pieces of its own.
+  /// A connection that writes to its own ranges.
   private static final class Writer {
     private final int number;
     private final SplittableRandom random;
@@ -163,7 +163,7 @@ class KilledServerDurabilityIT {
           }
         }
       } catch (IOException killed) {
-        // The server is gone, as it should be; what was sent last may or may not be there.
+        // The server was killed as expected; the last write may or may not have been applied.
       } catch (RuntimeException | Error unexpected) {
         failure = unexpected;
       }
@@ -181,7 +181,7 @@ class KilledServerDurabilityIT {
       }
     }
 
-    /// Checks what is there, and takes it for the truth from now on: it survived a restart.
+    /// Verifies the contents and adopts them as the new baseline, because they survived a restart.
     void verify(BlockDevice device) throws IOException {
       var segment = MemorySegment.ofArray(new byte[PIECE]);
       for (int piece = 0; piece < PIECES_PER_WRITER; piece++) {

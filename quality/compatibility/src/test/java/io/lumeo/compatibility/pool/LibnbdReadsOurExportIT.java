@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Our exports under the NBD project's own client library.
+/// Tests Lumeo's exports with libnbd.
 @Tag("nbd")
 public class LibnbdReadsOurExportIT {
   private static final long MIB = 1 << 20;
@@ -26,7 +26,7 @@ public class LibnbdReadsOurExportIT {
   @TempDir Path directory;
   private ServedVolumes served;
 
-  /// What the suite is run on.
+  /// Returns the system under test.
   public ServedVolumes serveIn(Path dir) throws IOException {
     return ServedPool.in(dir);
   }
@@ -49,7 +49,7 @@ public class LibnbdReadsOurExportIT {
     String list = nbdinfo("--list", "--json", "nbd+unix:///?socket=" + served.socket());
     assertThat(list)
         .contains("\"export-name\": \"vol0\"", "\"export-name\": \"vol1\"")
-        .doesNotContain("\"export-name\": \"snap\""); // served to those who name it
+        .doesNotContain("\"export-name\": \"snap\""); // served when requested by name
 
     String volume = nbdinfo("--json", served.uri("vol0"));
     assertThat(volume)
@@ -256,7 +256,7 @@ public class LibnbdReadsOurExportIT {
     assertThat(ExternalTool.named("nbdinfo").run(served.uri("missing")).exit()).isNotZero();
   }
 
-  /// As `nbdsh -c`, which would take whichever Python comes first.
+  /// Replaces `nbdsh -c`, which would use the first Python on the path.
   private static void nbdShell(String script) {
     ExternalTool.of(List.of("/usr/bin/python3"))
         .run("-c", "import nbd\nh = nbd.NBD()\n" + script)

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// `lumeo volume mount` where the kernel has nbd devices: server, commands and nbd-client all run
-/// in a kernel of their own.
+/// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and nbd-client all
+/// run in a guest.
 @Tag("cli")
 @Tag("service")
 class MountByNbdClientIT {
@@ -70,7 +70,7 @@ class MountByNbdClientIT {
     lumeo("volume mount vol0 /mnt");
     assertThat(guest.shell("cat /mnt/note").stdout()).isEqualTo("by nbd\n");
 
-    // The device changes hands behind our back.
+    // Another user takes over the device without Lumeo's knowledge.
     guest
         .shell(
             """

@@ -69,7 +69,7 @@ class MountIT {
     assertThat(leftOnTheMachine()).isEmpty();
   }
 
-  /// Mounts, and programs that show a volume, that have to do with this test.
+  /// Returns this test's remaining mounts and the processes that expose its volumes.
   private String leftOnTheMachine() throws IOException {
     var left = new StringBuilder();
     Files.readString(Path.of("/proc/self/mountinfo"))
@@ -101,8 +101,8 @@ class MountIT {
     expectSame(content, mountPoint);
   }
 
-  /// Whoever owns that could put a link in the place of any directory there, and have root mount
-  /// over what it names.
+  /// The directory's owner could replace any subdirectory with a link and make root mount over its
+  /// target.
   @Test
   void nothingIsMountedWithinThePoolsDirectory() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");

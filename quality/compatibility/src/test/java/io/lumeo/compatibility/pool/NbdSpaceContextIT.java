@@ -18,8 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A full pool takes every write for which `lumeo:space`, which our client asks, says that no space
-/// is needed. It refuses writes to holes and to shared data, and the shared data stays.
+/// Verifies that a full pool accepts every write that needs no space according to `lumeo:space`.
+/// Writes to holes and shared data are rejected, and the shared data is preserved.
 @Tag("thin")
 @Tag("nbd")
 class NbdSpaceContextIT {

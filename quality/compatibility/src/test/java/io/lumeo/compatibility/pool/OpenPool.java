@@ -22,7 +22,7 @@ public final class OpenPool implements AutoCloseable {
     this.pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
   }
 
-  /// Makes two sparse files and an empty pool on them.
+  /// Creates an empty pool on two new sparse files.
   public static void format(
       Path metadata, long metadataBytes, Path data, long dataBytes, long blockBytes)
       throws IOException {

@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// The operations suite on a pool of Lumeo's own that is open in this process. What the suite calls
-/// a file is a block of the volume here.
+/// Runs the operations suite on an in-process native pool. Each of the suite's files maps to a
+/// block.
 @Tag("pools")
 @Tag("policies")
 class OperationsOnOwnPoolIT extends OperationsSuite {
@@ -104,7 +104,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
       }
     }
 
-    /// Which block stands for the file of that name.
+    /// Maps a file name to a block.
     private static long place(String name) {
       return Math.floorMod(name.hashCode(), 100) * (long) BLOCK;
     }
@@ -146,7 +146,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     }
   }
 
-  /// Somebody who goes on writing to `busy`.
+  /// Writes continuously to `busy`.
   private static final class Writer {
     private static final int BLOCKS = 48;
 

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The operations suite on a pool that a real `lumeo up` serves, ext4 in its volumes and a writer
-/// in one of them. Needs root and `/dev/fuse`.
+/// Runs the operations suite on a pool served by `lumeo up`, with ext4 volumes, one under write
+/// load. Needs root and `/dev/fuse`.
 @Tag("pools")
 @Tag("server")
 class OperationsOnServedPoolIT extends OperationsSuite {
@@ -108,7 +108,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       }
     }
 
-    /// Zeroes, since only those are given back by the pool itself; the rest by fstrim.
+    /// Writes zeroes, because the pool reclaims only those itself; other data needs fstrim.
     @Override
     public void writeAndDelete(long bytes) throws IOException {
       lumeo.mount("quiet", points.resolve("quiet"));
@@ -138,7 +138,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     }
   }
 
-  /// Somebody who goes on writing files, each on the disk before the next.
+  /// Writes files continuously, syncing each one.
   private static final class Writer {
     private static final int FILES = 12;
 

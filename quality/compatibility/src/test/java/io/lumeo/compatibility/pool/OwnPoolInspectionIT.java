@@ -23,12 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Snapshots of a Lumeo pool are looked into by the real kernel, on a bad day. Needs root and
-/// `/dev/fuse`.
+/// Tests snapshot inspection of a native pool with the real kernel under adverse conditions. Needs
+/// root and `/dev/fuse`.
 @Tag("cli")
 @Tag("service")
 class OwnPoolInspectionIT {
-  /// Tells our loop device from those of other tests, and of earlier runs.
+  /// A distinctive size that identifies this run's loop device.
   private final long oddSectors = 37 * 2048 + 8 * (1 + new Random().nextLong(20_000));
 
   @TempDir Path pool;
@@ -48,7 +48,7 @@ class OwnPoolInspectionIT {
     restoreAndVerify(scratch.resolve("stopped"));
   }
 
-  /// The file system is not frozen, so only its log knows of the file.
+  /// The file system is not frozen, so the file exists only in its journal.
   private void takeSnapshotWithDirtyLog(LumeoUpProcess lumeo, String fileSystem)
       throws IOException {
     var mountPoint = Files.createDirectory(scratch.resolve("mnt"));
@@ -74,7 +74,7 @@ class OwnPoolInspectionIT {
     assertThat(run("volume", "list")).doesNotContain("verify");
   }
 
-  /// A terminal signals the whole process group; `kill` reaches no checker, which goes on.
+  /// A terminal signals the whole process group, whereas `kill` leaves the checker running.
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -104,8 +104,8 @@ class OwnPoolInspectionIT {
     await().until(() -> !isAttached());
   }
 
-  /// Verifies with a script in the place of the checker. That is so only in a mount namespace,
-  /// where `afterwards` runs too.
+  /// Runs a verification with the checker replaced by a script, in a private mount namespace where
+  /// `afterwards` also runs.
   private ExternalTool.Result verifyUntil(String checks, String afterwards) throws IOException {
     run("pool", "create", "--data-size", "128M", "--meta-size", "8M");
     run("volume", "create", "v", oddSectors * 512);

@@ -24,8 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pool whose metadata and data are block devices, from its making to its growth, by the command
-/// and the server. Needs root, for loop devices.
+/// Tests creating, serving and extending a pool on block devices. Needs root for loop devices.
 @Tag("block")
 @Tag("server")
 class PoolOnBlockDevicesIT {
@@ -158,7 +157,7 @@ class PoolOnBlockDevicesIT {
     return InProcessCli.run(all.toArray());
   }
 
-  /// A command that the server carries out.
+  /// Runs a command through the server.
   private ExternalTool.Result served(Object... words) {
     var all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--dir", directory()));

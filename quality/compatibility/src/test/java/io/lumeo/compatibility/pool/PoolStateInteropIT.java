@@ -43,7 +43,7 @@ class PoolStateInteropIT {
   private static final long BLOCK = 64 << 10;
   private static final long SIZE = 64 * MIB;
 
-  /// What half a leaf maps.
+  /// The range mapped by half a leaf.
   private static final long LEAF_DISTANCE = 126 * BLOCK;
 
   private static final long METADATA_TO_USE_UP = MIB;
@@ -204,8 +204,8 @@ class PoolStateInteropIT {
     }
   }
 
-  /// Fills the metadata of a pool of ours, and gives its file more room than the pool knows of.
-  /// Returns the hash of what device 0 holds.
+  /// Exhausts a native pool's metadata and enlarges the file without extending the pool. Returns
+  /// the hash of device 0.
   private static String useUpMetadata(PoolFiles files) throws IOException {
     OpenPool.format(files.metadata(), METADATA_TO_USE_UP, files.data(), 512 * MIB, BLOCK);
     String content;
@@ -240,8 +240,8 @@ class PoolStateInteropIT {
     }
   }
 
-  /// Our pool on the guest's third and fourth disk: the kernel takes all of the metadata, and the
-  /// pool takes what it refused.
+  /// Activates the pool on the guest's third and fourth disks. The kernel uses the whole metadata
+  /// device, and the previously rejected operation succeeds.
   private static void growAndUse(UserModeLinuxGuest guest, String content) {
     guest
         .shell(
@@ -306,7 +306,7 @@ class PoolStateInteropIT {
     }
   }
 
-  /// Snapshots, and a write to each leaf of the mappings after each, which copies it.
+  /// Takes snapshots and, after each, writes to every mapping leaf to force a copy.
   private static String useUpTheMetadata() {
     return """
     import mmap, os, subprocess

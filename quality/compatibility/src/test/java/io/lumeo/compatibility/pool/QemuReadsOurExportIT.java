@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Our exports under QEMU's clients.
+/// Tests Lumeo's exports with QEMU's clients.
 @Tag("nbd")
 public class QemuReadsOurExportIT {
   private static final long MIB = 1 << 20;
@@ -28,7 +28,7 @@ public class QemuReadsOurExportIT {
   @TempDir Path directory;
   private ServedVolumes served;
 
-  /// What the suite is run on.
+  /// Returns the system under test.
   public ServedVolumes serveIn(Path dir) throws IOException {
     return ServedPool.in(dir);
   }
@@ -178,7 +178,7 @@ public class QemuReadsOurExportIT {
     return ExternalTool.named("qemu-img").run(arguments).expectSuccess();
   }
 
-  /// qemu-io ends with 0 although a pattern differs, but says so.
+  /// qemu-io prints a pattern mismatch but still exits with 0.
   private void qemuIo(String volume, String... commands) {
     var arguments = new ArrayList<Object>(List.of("-f", "raw"));
     for (var command : commands) {

@@ -35,12 +35,12 @@ final class ServedPool implements ServedVolumes {
             .start();
   }
 
-  /// Makes the pool and starts to serve it; 2 GiB of data in blocks of 64 KiB.
+  /// Creates and serves a pool with 2 GiB of data in 64 KiB blocks.
   static ServedPool in(Path directory) throws IOException {
     return in(directory, 2L << 30, PoolOptions.DEFAULT);
   }
 
-  /// As above, with that much data and those options.
+  /// Creates and serves a pool with the given data size and options.
   static ServedPool in(Path directory, long dataBytes, PoolOptions options) throws IOException {
     return new ServedPool(
         PoolFiles.in(directory),
@@ -94,7 +94,7 @@ final class ServedPool implements ServedVolumes {
     return socket;
   }
 
-  /// Stops to serve and fails the test unless the pool that is left is clean.
+  /// Stops serving and asserts that the pool is clean.
   @Override
   public void close() throws IOException {
     server.close();

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Every way in which QEMU and libnbd copy a disk by its block status, on exports that share their
-/// data. `qemu-img compare` believes the same status, so it is no judge: each result is compared
-/// byte by byte with what this test wrote.
+/// Tests every QEMU and libnbd copy method that uses block status, on exports with shared data.
+/// `qemu-img compare` trusts the same status, so results are compared byte by byte with the written
+/// data instead.
 @Tag("thin")
 @Tag("nbd")
 public class SharedDataSparseCopyIT {
@@ -36,10 +36,10 @@ public class SharedDataSparseCopyIT {
 
   private final SoftAssertions softly = new SoftAssertions();
 
-  /// What each export holds.
+  /// The expected contents of each export.
   private final Map<String, byte[]> contents = new TreeMap<>();
 
-  /// What the suite is run on.
+  /// Returns the system under test.
   public ServedVolumes serveIn(Path dir) throws IOException {
     return ServedPool.in(dir);
   }
@@ -160,7 +160,7 @@ public class SharedDataSparseCopyIT {
           .isEqualTo(served.mappedBytes(name));
     }
 
-    /// Copies as a backup program does: only what the map calls data.
+    /// Copies only the ranges mapped as data, as a backup program does.
     private void map() {
       byte[] copy = new byte[SIZE];
       for (var extent : json("map", "--output=json", "-f", "raw", uri)) {
@@ -199,8 +199,8 @@ public class SharedDataSparseCopyIT {
       expect("nbdcopy", Files.readAllBytes(copy), content);
     }
 
-    /// Writes data and zeroes to parts of an overlay's clusters, whose rest QEMU takes from the
-    /// export. Returns what the overlay shows then.
+    /// Writes data and zeroes to partial overlay clusters, which QEMU completes from the export.
+    /// Returns the expected contents.
     private byte[] write(Path overlay, int offset) {
       ExternalTool.named("qemu-io")
           .run("-c", "write -P 7 %d 300k".formatted(offset), "-c", "write -z 2500k 8k", overlay)
@@ -237,7 +237,7 @@ public class SharedDataSparseCopyIT {
     return overlay;
   }
 
-  /// All that an image shows, by `qemu-img dd`, which asks for no status.
+  /// Reads a whole image with `qemu-img dd`, which does not query block status.
   private byte[] read(String format, Object image) throws IOException {
     var copy = emptyFile();
     qemuImg("dd", "-f", format, "-O", "raw", "bs=1M", "if=" + image, "of=" + copy);

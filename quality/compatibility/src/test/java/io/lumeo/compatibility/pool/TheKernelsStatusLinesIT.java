@@ -27,19 +27,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The kernel's status line of a pool, whole, is ours of the same pool in the same state.
+/// Verifies that Lumeo's pool status line is identical to the kernel's for the same state.
 @Tag("thin")
 class TheKernelsStatusLinesIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;
   private static final long DATA = 4 * MIB;
 
-  /// The largest transaction id there is, and one below.
+  /// The maximum transaction ID and its predecessor.
   private static final String MOST = "18446744073709551615";
 
   private static final String LESS = "18446744073709551614";
 
-  /// The guest's disks take no discard as large as a block, and its kernel says so.
+  /// The guest's disks do not support block-sized discards, and its kernel reports that.
   private static final PoolOptions AS_THERE =
       PoolOptions.DEFAULT.withDiscard(DiscardMode.NO_PASSDOWN);
 
@@ -153,7 +153,7 @@ class TheKernelsStatusLinesIT {
       kernel.open(0, 2 * DATA);
       kernel.guest().shell("(%s || echo >/run/refused) &".formatted(writeBeyond())).expectSuccess();
       awaitLine(kernel, failedThenQueueing);
-      // It waits for space and cannot be closed before: there is none to be had but by an error.
+      // The device cannot be closed while a write waits for space, so make the write fail.
       kernel.reload(DATA, "error_if_no_space");
       kernel
           .guest()

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Our metadata under thin-provisioning-tools, and theirs under our engine.
+/// Tests metadata interoperability with thin-provisioning-tools in both directions.
 @Tag("persistent-data")
 @Tag("thin")
 class ThinToolsAcceptOurMetadataIT {
@@ -41,7 +41,7 @@ class ThinToolsAcceptOurMetadataIT {
   @TempDir Path directory;
   private PoolFiles files = PoolFiles.in(Path.of(""));
 
-  /// A volume, two snapshots of it at different times, and one that has nothing.
+  /// Creates a volume, two snapshots from different times and an empty volume.
   @BeforeEach
   void makeAPool() throws IOException {
     files = PoolFiles.in(directory);
@@ -75,7 +75,7 @@ class ThinToolsAcceptOurMetadataIT {
   void ourDumpIsTheirsWord() throws IOException {
     var ours = new ByteArrayOutputStream();
     OfflineMetadataTools.dump(files, ours, PoolProgressMonitor.NONE);
-    // Theirs writes what devices share once, by name; asked for one device, it is flat.
+    // thin_dump writes shared mappings once, by name, but flattens the dump of a single device.
     for (int id = 1; id <= 4; id++) {
       assertThat(device(ours.toString(StandardCharsets.US_ASCII), id))
           .isEqualTo(theirDump(files.metadata(), id));
@@ -89,14 +89,14 @@ class ThinToolsAcceptOurMetadataIT {
         ThinTools.tool("thin_dump").run("--dev-id", id, metadata).expectSuccess().stdout(), id);
   }
 
-  /// Which blocks hold the mappings, and so what shared runs of them are called, may differ.
+  /// The metadata block numbers, and therefore the names of shared runs, may differ.
   private static void expectSameMappings(Path left, Path right) {
     for (int id = 1; id <= 4; id++) {
       assertThat(theirDump(left, id)).isEqualTo(theirDump(right, id));
     }
   }
 
-  /// The lines of a device without the room before them.
+  /// Returns a device's lines without indentation.
   private static String device(String dump, int id) {
     var start = "<device dev_id=\"" + id + "\"";
     assertThat(dump).contains(start);
@@ -185,7 +185,7 @@ class ThinToolsAcceptOurMetadataIT {
     assertThat(ours).containsExactlyElementsOf(rows);
   }
 
-  /// Both versions: that of Debian 12 is what hosts have.
+  /// Uses both versions, because real hosts have Debian 12's.
   @Test
   void theirDeltaSeesTheChangesBetweenSnapshotsThatWeTell() throws IOException {
     try (var volumes = ThinVolumeManager.open(files, null)) {
@@ -202,7 +202,7 @@ class ThinToolsAcceptOurMetadataIT {
     }
   }
 
-  /// The virtual blocks that changed, and whether there is anything in them.
+  /// Returns the changed virtual blocks and whether each is mapped.
   private SortedMap<Long, Boolean> ourDelta(int older, int newer) throws IOException {
     var blocks = new TreeMap<Long, Boolean>();
     try (var volumes = ThinVolumeManager.open(files, null)) {

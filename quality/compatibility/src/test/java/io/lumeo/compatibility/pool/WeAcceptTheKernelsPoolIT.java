@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Pools that the kernel's dm-thin made, opened and changed by us, and activated by it again.
+/// Verifies that Lumeo can open and modify pools created by the kernel's dm-thin, and that the
+/// kernel can reactivate them.
 @Tag("persistent-data")
 @Tag("thin")
 class WeAcceptTheKernelsPoolIT {
@@ -108,8 +109,8 @@ class WeAcceptTheKernelsPoolIT {
     }
   }
 
-  /// Reads what the kernel wrote, overwrites its origin and takes snapshot 2 of its snapshot 1, in
-  /// which the files are all there; returns the digest of that.
+  /// Reads the kernel's data, overwrites the origin and takes snapshot 2 of snapshot 1, which has
+  /// all the files. Returns the new snapshot's digest.
   private static String changeWithUs(PoolFiles files, Path content, String origin, String snapshot)
       throws IOException {
     try (var volumes = ThinVolumeManager.open(files, null)) {
@@ -131,7 +132,7 @@ class WeAcceptTheKernelsPoolIT {
       first.discard(25 * MIB, 25 * MIB);
       assertThat(DeviceContents.sha256(second)).isEqualTo(snapshot);
       try (var third = open.device(2, SIZE)) {
-        // Where ext4 keeps nothing: before its superblock.
+        // ext4 does not use the area before its superblock.
         third.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(5), 1024)));
         return DeviceContents.sha256(third);
       }

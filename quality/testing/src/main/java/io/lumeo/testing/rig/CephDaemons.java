@@ -16,10 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The daemons of a real Ceph, as children of this process with all their files in one directory.
-/// Monitors are called `m0`, `m1`…; OSDs keep their data in files. For one thread.
+/// Runs real Ceph daemons as child processes, with all files in one directory. Monitors are named
+/// `m0`, `m1`…; OSDs are file-backed. Not thread-safe.
 public final class CephDaemons implements AutoCloseable {
-  @SuppressWarnings("InlineFormatString") // a file, which would bury the method that writes it
+  @SuppressWarnings("InlineFormatString") // a file template, too long to inline
   private static final String PLACES =
       """
       [global]
@@ -47,18 +47,18 @@ public final class CephDaemons implements AutoCloseable {
 
   /// Starts nothing yet.
   ///
-  /// @param launcher the words before each of Ceph's programs; empty for those that are installed
+  /// @param launcher the command prefix for Ceph's programs; empty to use the installed ones
   public CephDaemons(Path directory, List<String> launcher) {
     this.directory = directory;
     this.launcher = List.copyOf(launcher);
   }
 
-  /// Its `ceph.conf`, by which a client is the administrator.
+  /// Returns the `ceph.conf` that gives clients administrator access.
   public Path configuration() {
     return directory.resolve("ceph.conf");
   }
 
-  /// One of Ceph's programs, told of this cluster.
+  /// Returns a Ceph tool configured for this cluster.
   public ExternalTool tool(String program) {
     return ExternalTool.of(line(program, "-c", configuration().toString()));
   }
@@ -67,9 +67,9 @@ public final class CephDaemons implements AutoCloseable {
     return Stream.concat(launcher.stream(), Stream.of(arguments)).toList();
   }
 
-  /// Makes a cluster and starts its monitors and OSDs; the OSDs are not up yet when it returns.
+  /// Creates a cluster and starts its monitors and OSDs, without waiting for the OSDs.
   ///
-  /// @param settings the rest of `ceph.conf`, which goes on in `[global]`
+  /// @param settings the rest of `ceph.conf`, continuing the `[global]` section
   public void start(String settings, int monitorCount, int osdCount) throws IOException {
     var fsid = UUID.randomUUID().toString();
     var addresses = new ArrayList<String>();
@@ -93,7 +93,7 @@ public final class CephDaemons implements AutoCloseable {
       var uuid = UUID.randomUUID();
       tool("ceph").run("osd", "new", uuid, number).expectSuccess();
       Files.createDirectory(directory.resolve("osd." + number));
-      // Side by side: each is a shell that becomes its OSD.
+      // Start in parallel; each shell execs its OSD.
       var script =
           "ceph-osd -c \"$0\" -i $1 --mkfs --osd-uuid $2 && exec ceph-osd -c \"$0\" -i $1 -f";
       osds.add(ExternalTool.of(line("sh", "-c", script)).start(configuration(), number, uuid));
@@ -110,7 +110,7 @@ public final class CephDaemons implements AutoCloseable {
         .collect(Collectors.joining());
   }
 
-  /// Its type, which is AES, a time, a length and the secret.
+  /// A key consists of a type (AES), a timestamp, a length and the secret.
   private static String newKey() {
     var secret = new byte[16];
     new SecureRandom().nextBytes(secret);
@@ -124,7 +124,7 @@ public final class CephDaemons implements AutoCloseable {
     return Base64.getEncoder().encodeToString(key.array());
   }
 
-  /// Without one there are no figures of usage.
+  /// Starts a manager, which usage statistics require.
   public void startManager() throws IOException {
     Files.createDirectories(directory.resolve("mgr.x"));
     managers.add(tool("ceph-mgr").start("-i", "x", "-f"));
@@ -135,17 +135,17 @@ public final class CephDaemons implements AutoCloseable {
     osds.set(number, tool("ceph-osd").start("-i", number, "-f"));
   }
 
-  /// By their numbers.
+  /// Returns the monitors, indexed by number.
   public List<ExternalTool.Background> monitors() {
     return List.copyOf(monitors);
   }
 
-  /// By their numbers.
+  /// Returns the OSDs, indexed by number.
   public List<ExternalTool.Background> osds() {
     return List.copyOf(osds);
   }
 
-  /// Kills them all.
+  /// Kills all daemons.
   @Override
   public void close() {
     Stream.of(osds, managers, monitors)

@@ -20,15 +20,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// A small real Ceph for tests: one monitor, one manager, three OSDs and a pool `rbd`. Clients must
-/// prove who they are, and the driver is a user with no more rights than the manual asks for.
+/// A small real Ceph cluster with one monitor, one manager, three OSDs and the pool `rbd`.
+/// Authentication is required, and the driver's user has only the permissions listed in the manual.
 public final class CephTestCluster implements AutoCloseable {
-  /// The pool that is there at the start.
+  /// The initial pool.
   public static final String POOL = "rbd";
 
   private static final int OSDS = 3;
 
-  /// Few threads, quick decisions and fresh figures.
+  /// Tuned for few threads, fast decisions and fresh statistics.
   private static final String SETTINGS =
       """
       auth_allow_insecure_global_id_reclaim = false
@@ -53,11 +53,11 @@ public final class CephTestCluster implements AutoCloseable {
       mgr_tick_period = 1
       """;
 
-  /// Which Ceph it is.
+  /// The Ceph release.
   public enum Release {
     /// The installed one, which is 16 on Debian 12.
     INSTALLED,
-    /// 18, which is fetched when it is first needed. Only root can run it.
+    /// Ceph 18, fetched on first use. Needs root.
     DEBIAN_13;
 
     private List<String> launcher() {
@@ -92,18 +92,18 @@ public final class CephTestCluster implements AutoCloseable {
     this.daemons = new CephDaemons(directory, launcher);
   }
 
-  /// Starts the installed Ceph, and waits until its pool can be used.
+  /// Starts the installed Ceph and waits until its pool is usable.
   ///
-  /// @param directory made here; its path must be short enough for sockets
+  /// @param directory the directory to create; its path must be short enough for sockets
   public static CephTestCluster start(Path directory) throws IOException {
     return start(directory, Release.INSTALLED);
   }
 
-  /// The same of any release.
+  /// Starts the given Ceph release.
   public static CephTestCluster start(Path directory, Release release) throws IOException {
     var rig = new CephTestCluster(Files.createDirectories(directory), release.launcher());
     try {
-      // Those of Debian 13 take long to fail to load, and the figures need none.
+      // Debian 13's manager modules are slow to fail loading, and the statistics need none of them.
       var modules =
           release == Release.INSTALLED ? "" : "mgr_module_path = %s\n".formatted(directory);
       rig.daemons.start(SETTINGS + modules, 1, OSDS);
@@ -131,7 +131,7 @@ public final class CephTestCluster implements AutoCloseable {
     }
   }
 
-  /// Makes a pool for images, and waits until the manager has figures of it.
+  /// Creates an RBD pool and waits until the manager has statistics for it.
   public void createPool(String name) {
     ceph("osd", "pool", "create", name, 4);
     rbd("pool", "init", name);
@@ -146,7 +146,7 @@ public final class CephTestCluster implements AutoCloseable {
                 .matches("(?s).*\"name\":\"" + name + "\"[^}]*\"max_avail\":[1-9].*"));
   }
 
-  /// Makes an erasure-coded pool, 2+1, for the data of images.
+  /// Creates a 2+1 erasure-coded pool for image data.
   public void createErasureCodedPool(String name) {
     ceph("osd", "erasure-code-profile", "set", name, "k=2", "m=1", "crush-failure-domain=osd");
     ceph("osd", "pool", "create", name, 4, 4, "erasure", name);
@@ -166,12 +166,12 @@ public final class CephTestCluster implements AutoCloseable {
         directory.resolve("lumeo.keyring").toString());
   }
 
-  /// This host, with the programs of this Ceph.
+  /// Returns a local command runner that uses this release's tools.
   public CommandRunner commands() {
     return commands(LocalCommandRunner.direct());
   }
 
-  /// The same of another host that sees this one's files.
+  /// Returns a runner that uses this release's tools on a host that shares this file system.
   public CommandRunner commands(CommandRunner host) {
     return new CommandRunner() {
       @Override
@@ -205,12 +205,12 @@ public final class CephTestCluster implements AutoCloseable {
     return daemons.tool("ceph").run(arguments).expectSuccess().stdout();
   }
 
-  /// The same of `rbd`.
+  /// Runs `rbd` as the administrator and asserts success.
   public String rbd(Object... arguments) {
     return daemons.tool("rbd").run(arguments).expectSuccess().stdout();
   }
 
-  /// An image or snapshot as QEMU's programs are to be told it, for the administrator.
+  /// Returns the QEMU address of an image or snapshot, with administrator access.
   ///
   /// @param spec `rbd/db` or `rbd/db@monday`
   public String qemuAddress(String spec) {

@@ -24,14 +24,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The guest of a [UserModeLinuxGuest] as a host whose storage is managed: the same contract as for
-/// this host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
+/// Runs host commands in a [UserModeLinuxGuest] with the same contract as local and SSH runners,
+/// including deadlines. A powered-off guest is unreachable.
 ///
-/// @param directories of programs that come before the host's own
+/// @param directories program directories searched before the host's
 record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories)
     implements CommandRunner {
 
-  /// How long what is to end may take: the guest's one processor is slow.
+  /// The grace period for termination, sized for the guest's single slow CPU.
   private static final Duration GRACE = Duration.ofSeconds(4);
 
   @Override
@@ -67,7 +67,7 @@ record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories)
     }
   }
 
-  /// A guest reads what lies in a file, so all that comes is awaited first.
+  /// The guest reads input from a file, so all input is buffered first.
   private static @Nullable ByteBuffer input(HostCommand command) {
     var source = command.streams().source();
     if (source == null) {
@@ -103,7 +103,7 @@ record GuestCommandRunner(UserModeLinuxGuest guest, List<Path> directories)
     return variables;
   }
 
-  /// Has the guest's shell forget its own variables and set these.
+  /// Returns shell code that replaces the environment with the given variables.
   private static String settingAll(SortedMap<String, String> environment) {
     return environment.entrySet().stream()
         .map(entry -> entry.getKey() + "=" + UserModeLinuxGuest.quoted(entry.getValue()))

@@ -12,13 +12,13 @@ public final class Launcher {
   /// The variable from which the launcher takes options for its JVM.
   public static final String OPTIONS_VARIABLE = "LUMEO_JAVA_OPTIONS";
 
-  /// Options for a process that ends before the second compiler would pay, and whose passwords
-  /// guard nothing.
+  /// JVM options for a process that is too short-lived to benefit from C2 and needs no strong
+  /// password hashing.
   public static final String SHORT_LIVED = "-ea -XX:TieredStopAtLevel=1 -Dlumeo.passwordCost=4";
 
   private Launcher() {}
 
-  /// Its path. The first call waits until the cache is made. Safe for use by several threads.
+  /// Returns the launcher path. The first call waits for the AOT cache to be created. Thread-safe.
   public static String path() {
     return Prepared.PATH;
   }

@@ -3,7 +3,7 @@ package io.lumeo.testing.rig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Debian 13's LVM, beside the host's own: for [UserModeLinuxGuest#commands(Path)].
+/// Locates Debian 13's LVM tools for [UserModeLinuxGuest#commands(Path)].
 public final class LvmTools {
   private LvmTools() {}
 

@@ -17,20 +17,19 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/// A PostgreSQL server for the tests of this process: that of Debian's package, with its files in a
-/// temporary directory, on a free port of the loopback address. It ends with the process, however
-/// that ends.
+/// A test server from Debian's PostgreSQL package, running in a temporary directory on a free
+/// loopback port. It stops when this process exits for any reason.
 ///
 /// ```
 /// var address = PostgresServer.shared().newDatabase(); // postgresql://lumeo@127.0.0.1:40123/test1
 /// ```
 public final class PostgresServer {
-  /// The password of the user `lumeo`, to whom everything belongs.
+  /// The password of the user `lumeo`, which owns all databases.
   public static final String PASSWORD = "of the tests";
 
   private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
 
-  /// It refuses to run as root.
+  /// PostgreSQL refuses to run as root.
   private static final String USER = "postgres";
 
   /// Nothing here has to survive a crash, and all of it is small.
@@ -48,7 +47,7 @@ public final class PostgresServer {
           .map(setting -> " -c " + setting)
           .collect(joining());
 
-  /// Does what it is told in `psql` until the end of its input, which comes when this process ends.
+  /// Runs statements in `psql` until end of input, which occurs when this process exits.
   private static final String SCRIPT =
       """
       set -e
@@ -71,7 +70,7 @@ public final class PostgresServer {
   private final BufferedReader output;
   private int databases;
 
-  /// Begins when somebody first asks for it.
+  /// Starts the server on first use.
   private static final class Shared {
     static final PostgresServer SERVER = start();
   }
@@ -124,7 +123,7 @@ public final class PostgresServer {
     }
   }
 
-  /// Has the server do something, and waits for it.
+  /// Executes a statement and waits for it to complete.
   private synchronized void tell(String statement) {
     try {
       var input = process.outputWriter(UTF_8);
@@ -142,7 +141,7 @@ public final class PostgresServer {
     }
   }
 
-  /// Debian keeps them beside one another, each version in a directory of its own.
+  /// Debian installs each version in its own directory.
   private static Path programs() throws IOException {
     if (Files.notExists(VERSIONS)) {
       throw new AssertionError("PostgreSQL is missing; install the package postgresql");
@@ -162,7 +161,7 @@ public final class PostgresServer {
     }
   }
 
-  /// Makes a database that nobody else has.
+  /// Creates a new, unshared database.
   public synchronized String newDatabase() {
     var name = "test" + ++databases;
     tell("CREATE DATABASE %s STRATEGY file_copy;".formatted(name));
@@ -173,7 +172,7 @@ public final class PostgresServer {
     return "postgresql://lumeo@127.0.0.1:%d/%s".formatted(port, database);
   }
 
-  /// Runs a statement in a database, as its owner with `psql`, and gives what it prints.
+  /// Runs a statement with `psql` as the database owner and returns the output.
   public String sql(String database, String statement) {
     return ExternalTool.of(List.of(programs.resolve("psql").toString()))
         .with("PGPASSWORD", PASSWORD)

@@ -3,9 +3,8 @@ package io.lumeo.testing.rig;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A mount namespace of its own for a command, without what other tests have mounted: a copied
-/// mount keeps its device busy for as long as the namespace lives, whatever the other test
-/// unmounts.
+/// Runs a command in a private mount namespace without other tests' mounts. A copied mount would
+/// keep its device busy for the namespace's lifetime, even after the other test unmounts it.
 public final class PrivateMountNamespace {
   private static final String LEAVE_TO_OTHERS =
       """
@@ -16,9 +15,9 @@ public final class PrivateMountNamespace {
 
   private PrivateMountNamespace() {}
 
-  /// The words that go before the command.
+  /// Returns the command prefix.
   ///
-  /// @param more options of `unshare`: further namespaces
+  /// @param more `unshare` options for additional namespaces
   public static List<String> with(String... more) {
     var arguments = new ArrayList<>(List.of("unshare", "--mount"));
     arguments.addAll(List.of(more));

@@ -6,11 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/// A tmpfs that a test fills to its last byte. Needs root.
+/// A tmpfs that a test can fill completely. Needs root.
 ///
-/// @param directory where it is mounted
+/// @param directory the mount point
 public record SmallTmpfs(Path directory) implements AutoCloseable {
-  /// Makes the directory and mounts one there.
+  /// Creates the directory and mounts a tmpfs on it.
   public static SmallTmpfs mount(Path directory, int mebibytes) throws IOException {
     Files.createDirectories(directory);
     ExternalTool.named("mount")
@@ -19,7 +19,7 @@ public record SmallTmpfs(Path directory) implements AutoCloseable {
     return new SmallTmpfs(directory);
   }
 
-  /// Takes all that is free now.
+  /// Consumes all free space.
   public void fill() throws IOException {
     try (var out =
         Files.newOutputStream(
@@ -35,7 +35,7 @@ public record SmallTmpfs(Path directory) implements AutoCloseable {
     }
   }
 
-  /// Gives back what [#fill] took.
+  /// Frees the space consumed by [#fill].
   public void free() throws IOException {
     Files.delete(directory.resolve("filler"));
   }

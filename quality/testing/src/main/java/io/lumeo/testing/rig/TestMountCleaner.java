@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.core.ConditionTimeoutException;
 
-/// Unmounts what a test has mounted on this machine.
+/// Unmounts the file systems that a test has mounted.
 public final class TestMountCleaner {
   private TestMountCleaner() {}
 

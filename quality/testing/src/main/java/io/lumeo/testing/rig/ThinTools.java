@@ -5,12 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// thin-provisioning-tools 1.x, the checker to trust.
+/// Runs thin-provisioning-tools 1.x, the reference checker.
 ///
-/// They are where `quality/rig/fetch-tools` put them: in `$LUMEO_TOOLS/bin`, else in
-/// `~/.cache/lumeo/tools/bin`. Version 0.9.0, which Debian 12 has, is not used: it does not look at
-/// data reference counts. Arguments are those of the tools' manual pages; `metadata` is a file or a
-/// block device.
+/// `quality/rig/fetch-tools` installs the tools in `$LUMEO_TOOLS/bin`, by default
+/// `~/.cache/lumeo/tools/bin`. Debian 12's version 0.9.0 is not used, because it does not check
+/// data reference counts. Arguments follow the man pages; `metadata` is a file or a block device.
 public final class ThinTools {
   private ThinTools() {}
 
@@ -19,7 +18,7 @@ public final class ThinTools {
     return ExternalTool.of(List.of(program(name).toString()));
   }
 
-  /// Where one of the tools is.
+  /// Returns the path of a tool.
   public static Path program(String name) {
     var program = directory().resolve("bin").resolve(name);
     if (!Files.isExecutable(program)) {
@@ -45,9 +44,9 @@ public final class ThinTools {
     check(metadata).expectSuccess();
   }
 
-  /// Takes back data blocks that were given out and never mapped, and fails the test if anything
-  /// else is wrong. The kernel commits once a second whatever writes are under way, so a power cut
-  /// may leave such blocks.
+  /// Reclaims data blocks that were allocated but never mapped, and fails the test on any other
+  /// error. The kernel commits every second regardless of in-flight writes, so a power cut can leak
+  /// such blocks.
   public static void reclaimLeakedBlocks(Path metadata) {
     tool("thin_check").run("--auto-repair", metadata).expectSuccess();
   }
@@ -57,12 +56,12 @@ public final class ThinTools {
     return tool("thin_dump").run(metadata).expectSuccess().stdout();
   }
 
-  /// Makes binary metadata in the existing file `metadata` from an XML dump.
+  /// Restores an XML dump into the existing file `metadata`.
   public static void restore(Path xml, Path metadata) {
     tool("thin_restore").run("-i", xml, "-o", metadata).expectSuccess();
   }
 
-  /// What differs between two devices, by id, as XML.
+  /// Returns the differences between two devices as XML.
   public static String delta(Path metadata, int left, int right) {
     return tool("thin_delta")
         .run("--thin1", left, "--thin2", right, metadata)

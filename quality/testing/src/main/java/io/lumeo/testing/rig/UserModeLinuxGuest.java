@@ -45,17 +45,16 @@ import org.jspecify.annotations.Nullable;
 /// no udev, and a network only by [#bootConnected]. LVM registers nothing with dmeventd before
 /// [#enableDmeventd].
 ///
-/// Whoever manages a host does so through [#commands], as on any other.
+/// Use [#commands] to manage the guest like any other host.
 ///
-/// **How a command gets in.** A small shell loop, the first process of the guest, reads the names
-/// of request directories from its console; the command, its output and its status are files in
-/// there. Commands run beside each other, each in a session of its own, so that one can be ended
-/// with all that it started. Kernel messages go to another console. To start a program costs a
-/// guest as much as all that a small one does, so nothing is started between the loop and the
-/// command that could be left out.
+/// **Command execution.** The guest's init process is a shell loop that reads request directory
+/// names from its console. Each directory holds a command, its output and its status. Commands run
+/// concurrently in separate sessions, so that each can be killed with its descendants. Kernel
+/// messages go to another console. Starting a process is expensive in the guest, so the loop avoids
+/// intermediate processes.
 public final class UserModeLinuxGuest implements AutoCloseable {
 
-  /// In the order in which they need one another.
+  /// In dependency order.
   private static final List<String> WANTED_MODULES =
       List.of(
           "md/dm-mod",
@@ -108,7 +107,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// Preloaded into every program of the guest: `quality/rig/ahead.c` says why.
   static final Path AHEAD = ThinTools.directory().resolve("ahead.so");
 
-  /// Where programs are looked for in the guest.
+  /// The guest's program search path.
   private static final String PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 
   private final Path kernelDirectory;
@@ -127,20 +126,20 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     Thread.ofVirtual().start(this::listen);
   }
 
-  /// Boots a kernel with `disks` as its [#disk]s; the files must exist, and nobody else may write
-  /// to them until it is closed.
+  /// Boots a kernel with `disks` as its [#disk]s. The files must exist, and no other process may
+  /// write to them until the guest is closed.
   public static UserModeLinuxGuest boot(List<Path> disks) {
     return boot(kernelDirectory("kernel"), disks, List.of());
   }
 
-  /// The same with the kernel of Debian 12, which does some things otherwise, and its programs at a
-  /// third of the speed.
+  /// Boots Debian 12's kernel, which differs in some behavior and runs programs at a third of the
+  /// speed.
   public static UserModeLinuxGuest bootDebian12(List<Path> disks) {
     return boot(kernelDirectory("kernel-debian12"), disks, List.of());
   }
 
-  /// Boots one without disks and with a network, in which `127.0.0.1` is this host. That takes
-  /// root's rights; the link here goes with the guest.
+  /// Boots a diskless guest with a network in which `127.0.0.1` is this host. Needs root. The
+  /// host-side link is removed with the guest.
   public static UserModeLinuxGuest bootConnected() {
     int number = new SecureRandom().nextInt(1 << 16);
     var link = "lumeo" + number;
@@ -198,49 +197,49 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     throw broken("the kernel did not boot");
   }
 
-  /// What to fail with when the guest does not answer. There is no guest afterwards.
+  /// Terminates an unresponsive guest and returns the error to throw.
   private AssertionError broken(String what) {
     var log = kernelLog();
     cutPower();
     return new AssertionError("%s; its kernel said:%n%s".formatted(what, log));
   }
 
-  /// Has LVM register what it activates from now on with dmeventd, as it does by default. It is off
-  /// at first because that costs more than most commands.
+  /// Makes LVM register newly activated volumes with dmeventd, as it does by default. This is
+  /// initially off because it costs more than most commands.
   public void enableDmeventd() {
     shell("echo 'activation { monitoring=1 }' >/run/lvm-system/lvmlocal.conf").expectSuccess();
   }
 
-  /// Loads what RAID and mirrored volumes need; it takes a while and most tests can do without.
+  /// Loads the modules for RAID and mirrored volumes, which is slow and rarely needed.
   public void loadRaid() {
     var loads = loads(kernelDirectory, RAID_MODULES.stream().map(name -> "kernel/" + name));
     shell(loads).expectSuccess();
   }
 
-  /// Loads what cached volumes need: lvmcache(7).
+  /// Loads the modules for cached volumes; see lvmcache(7).
   public void loadCaches() {
     loadDrivers("md/dm-cache", "md/dm-cache-smq", "md/dm-writecache");
   }
 
-  /// Loads more of the kernel's drivers, in this order: `block/loop`.
+  /// Loads kernel drivers, such as `block/loop`, in the given order.
   public void loadDrivers(String... names) {
     shell(loads(kernelDirectory, Stream.of(names).map(name -> "kernel/drivers/" + name)))
         .expectSuccess();
   }
 
-  /// Loads the kernel's client of Ceph's images.
+  /// Loads the kernel RBD client.
   public void loadRbd() {
     shell(loads(kernelDirectory, RBD_MODULES.stream().map(name -> "kernel/" + name)))
         .expectSuccess();
   }
 
-  /// Loads the driver of loop devices.
+  /// Loads the loop device driver.
   public void loadLoop() {
     shell(loads(kernelDirectory, Stream.of("kernel/drivers/block/loop"))).expectSuccess();
   }
 
-  /// Loads what encrypted volumes need. `cryptsetup` makes a key from a passphrase in a second or
-  /// two, whatever the processor; that is many seconds of a guest's, so its own is told not to.
+  /// Loads the modules for encrypted volumes. Also disables the slow key derivation of
+  /// `cryptsetup`, which would take many seconds in a guest.
   public void loadEncryption() {
     var cryptsetup = ExternalTool.find("cryptsetup");
     var loads = loads(kernelDirectory, ENCRYPTION_MODULES.stream().map(name -> "kernel/" + name));
@@ -277,8 +276,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
-  /// The shell is not busybox's: that one starts its applets through `/proc/self/exe`, which in the
-  /// host's `/proc`, all there is at first, is the kernel itself.
+  /// Avoids the busybox shell, which starts applets through `/proc/self/exe`. Initially only the
+  /// host's `/proc` is visible, where that link is the guest kernel.
   private static String initScript(String loads) {
     return """
     #!/bin/sh
@@ -346,8 +345,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
                 "./linux.uml",
                 "quiet",
                 "seccomp=auto",
-                "lpj=4000000", // or it measures for a quarter of a second how fast it can wait
-                "initcall_blacklist=raid6_init", // and for a whole one how fast RAID 6 would be
+                "lpj=4000000", // skips the quarter-second delay loop calibration
+                "initcall_blacklist=raid6_init", // skips the one-second RAID 6 benchmark
                 "pty.legacy_count=0",
                 "mem=768M",
                 "root=/dev/root",
@@ -372,7 +371,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     return (char) ('a' + disk);
   }
 
-  /// What the guest calls the disk of that index in the list given to [#boot].
+  /// Returns the guest's device name for a disk, by its index in the list passed to [#boot].
   public String disk(int index) {
     return "/dev/ubd" + letter(index);
   }
@@ -383,13 +382,13 @@ public final class UserModeLinuxGuest implements AutoCloseable {
         hear(line);
       }
     } catch (IOException gone) {
-      // The kernel's end closes the stream; whoever waits is told below.
+      // The stream closes when the kernel exits; waiters are notified below.
     }
     ready.countDown();
     waiting.values().forEach(wait -> wait.completeExceptionally(new GuestExitedError()));
   }
 
-  /// Lines of the loop; others on this console are the kernel's own.
+  /// Handles lines from the command loop. Other lines on this console come from the kernel.
   private void hear(String line) {
     if (line.equals("ready")) {
       ready.countDown();
@@ -401,18 +400,18 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     }
   }
 
-  /// That the guest is no more: it was powered off, or its kernel has ended.
+  /// Signals that the guest was powered off or its kernel exited.
   static final class GuestExitedError extends Exception {
     private static final long serialVersionUID = 1;
   }
 
-  /// The guest as a host that is managed, with the host's own LVM.
+  /// Returns a command runner for the guest that uses the host's LVM tools.
   public CommandRunner commands() {
     return new GuestCommandRunner(this, List.of());
   }
 
-  /// The guest as a host that is managed, with the programs in `directory` before all others, such
-  /// as those of [LvmTools].
+  /// Returns a command runner for the guest that prefers the programs in `directory`, such as those
+  /// of [LvmTools].
   public CommandRunner commands(Path directory) {
     return new GuestCommandRunner(this, List.of(directory));
   }
@@ -443,12 +442,12 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     }
   }
 
-  /// Has the guest begin to run a program.
+  /// Starts a program in the guest.
   ///
-  /// @param before what its shell does first, in a process that is only for this program
-  /// @param path the directories where the program is looked for, `:` between them
+  /// @param before shell code to run first, in the program's own process
+  /// @param path the colon-separated search path
   /// @param command the program and its arguments
-  /// @param input what it reads; null for nothing
+  /// @param input the standard input, or null for none
   Request begin(String before, String path, List<String> command, @Nullable ByteBuffer input)
       throws GuestExitedError {
     try {
@@ -478,8 +477,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     }
   }
 
-  /// The program's file: the host's root is the guest's as well. By its mere name busybox would
-  /// start its own instead.
+  /// Resolves a program on the root file system, which the guest shares. Given a bare name, busybox
+  /// would run its own applet.
   private static String find(String program, String path) {
     if (program.contains("/")) {
       return program;
@@ -517,7 +516,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
       return end;
     }
 
-    /// Waits for its end.
+    /// Waits for the command to exit.
     void await(Duration deadline) throws TimeoutException, GuestExitedError, InterruptedException {
       try {
         end.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
@@ -526,12 +525,12 @@ public final class UserModeLinuxGuest implements AutoCloseable {
       }
     }
 
-    /// Asks it and all that it started to end.
+    /// Asks the command and its descendants to terminate.
     void ask() throws GuestExitedError {
       tell("ask", directory);
     }
 
-    /// Ends it and all that it started.
+    /// Kills the command and its descendants.
     void kill() throws GuestExitedError {
       tell("kill", directory);
     }
@@ -558,7 +557,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     return "'" + word.replace("'", "'\\''") + "'";
   }
 
-  /// What the guest's kernel has reported so far.
+  /// Returns the guest's kernel log.
   public String kernelLog() {
     try {
       return Files.readString(directory.resolve("kernel.log"));
@@ -567,8 +566,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     }
   }
 
-  /// Ends the kernel at once, without letting it write out what it holds; as a power cut does,
-  /// except that what reached the disks' files stays there.
+  /// Kills the kernel without flushing its caches. Unlike in a real power cut, all data that
+  /// reached the disk files is kept.
   public void cutPower() {
     kernel.descendants().forEach(ProcessHandle::destroyForcibly);
     kernel.toHandle().destroyForcibly();
@@ -576,8 +575,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     removeDirectory();
   }
 
-  /// Writes everything out and powers the guest off. What is still mounted or mapped is not undone
-  /// first.
+  /// Syncs and powers off the guest without first removing mounts or mappings.
   @Override
   public void close() {
     if (!kernel.isAlive()) {
@@ -587,7 +585,7 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     try {
       begin("sync", PATH, List.of("busybox", "poweroff", "-f"), null);
     } catch (GuestExitedError itIsOff) {
-      // All the better.
+      // The guest has already exited.
     }
     waitForEnd();
     removeDirectory();
