@@ -161,4 +161,4 @@ tests:
             exp_annotations:
               summary: The newest snapshots that policy n copied from db1 to b are 2d 0h 0m 0s old
               description: If the host fails, all data written since then is lost.
-              next_steps: "lumeo policy show 'n' # read-only\nIf no snapshots were created, fix that first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
+              next_steps: "lumeo policy show 'n' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"

@@ -78,7 +78,7 @@ public record ByteSize(long bytes) {
           && bytes % UnitFormat.SECTOR_BYTES != 0
           && text.equals(Long.toString(bytes))) {
         throw new IllegalArgumentException(
-            "'%1$s' has no unit and means bytes; write %1$sM or %1$sG".formatted(text));
+            "'%1$s' has no unit and would be read as bytes; write %1$sM or %1$sG".formatted(text));
       }
     }
   }

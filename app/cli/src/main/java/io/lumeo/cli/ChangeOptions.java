@@ -22,7 +22,7 @@ public class ChangeOptions extends StorageSystemOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "Cancel between two steps after this time, as Ctrl-C does (default: never).")
+      description = "Cancel after this time, once the current step ends (default: never).")
   @Nullable Duration timeout;
 
   /// Called by picocli.

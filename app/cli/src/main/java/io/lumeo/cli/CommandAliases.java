@@ -88,7 +88,7 @@ final class CommandAliases {
   /// @param parent the preceding command, such as `lumeo lvm volume`
   static Optional<String> hint(String parent, String word) {
     if (parent.equals("lumeo grow")) {
-      return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool");
+      return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool");
     }
     if (parent.matches("lumeo( volume)?") && word.equals("attach")) {
       return Optional.of(
@@ -96,7 +96,7 @@ final class CommandAliases {
               + " volume mount' mounts it locally");
     }
     if ((parent + " " + word).matches("lumeo (hosts|host (list|ls))")) {
-      return Optional.of("'lumeo pool list' lists the pools of every system you have");
+      return Optional.of("'lumeo pool list' lists the pools of all systems");
     }
     return Optional.ofNullable(
         switch (parent.equals("lumeo") ? word : "") {
@@ -108,7 +108,7 @@ final class CommandAliases {
                   + " snapshot rollback' reverts a volume, 'lumeo trash restore' undoes a"
                   + " deletion";
           case "extend", "expand" ->
-              "'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool";
+              "'lumeo volume resize' grows a volume, 'lumeo pool extend' grows a pool";
           case "move", "migrate" -> "'lumeo migration start' moves a volume to another pool";
           case "schedule", "cron" -> "'lumeo policy add' schedules snapshots";
           case "start", "init" -> "'lumeo up' creates a pool and serves it";

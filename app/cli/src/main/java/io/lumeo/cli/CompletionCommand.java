@@ -12,8 +12,8 @@ import picocli.CommandLine.Spec;
     name = "completion",
     footer = {
       "",
-      "Load it with 'source <(lumeo completion)', or in fish with 'lumeo completion fish |"
-          + " source'."
+      "Load the script with 'source <(lumeo completion)', or in fish with 'lumeo"
+          + " completion fish | source'."
     })
 final class CompletionCommand implements Runnable {
   private final CliConsole console;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 public class ConfigurationOptions {
   /// The help of `--config`.
   public static final String FILE =
-      "Configuration file (default: $LUMEO_CONFIG, then the pool's own, then"
+      "Configuration file (default: $LUMEO_CONFIG, then the pool's lumeo.yaml, then"
           + " /etc/lumeo/lumeo.yaml).";
 
   @Option(names = "--dir", paramLabel = "DIR", description = PoolLocationOptions.DIRECTORY)

@@ -32,7 +32,7 @@ public enum ExitCode {
   EXISTS(11, "the object already exists"),
   OUT_OF_SPACE(12, "no space left in the pool, its file system, the volume group or the quota"),
   UNSUPPORTED(13, "read-only, or not supported in this mode or for this kind of volume"),
-  DAMAGED(14, "a check found problems, or the files are not a pool"),
+  DAMAGED(14, "a check found problems, or the files do not contain a pool"),
   UNREACHABLE(15, "the host or server is unreachable, or the pool has failed");
 
   private final int code;

@@ -24,7 +24,7 @@ public final class PoolFileOptions {
       paramLabel = "FILE",
       description = {
         "Pool catalog file, instead of --dir",
-        "(default: next to the metadata; required if that is a block device)."
+        "(default: next to the metadata; required if the metadata is on a block device)."
       })
   @Nullable Path catalog;
 

@@ -336,7 +336,7 @@ class CommandsTest {
         .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +now");
     fails(3, "in the trash; restore it first", lumeo.run("volume", "show", "v"));
     ok("volume", "create", "v", "1M");
-    fails(11, "rename that one first", pasted(hints.get(1), null));
+    fails(11, "rename the existing one first", pasted(hints.get(1), null));
     ok("volume", "rename", "v", "other");
     assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' restored\n");
 
@@ -585,7 +585,7 @@ class CommandsTest {
           volume create v 10GB          | 2 | decimal unit
           volume create v 0             | 2 | 0 bytes
           volume create v 65537         | 2 | 65537 bytes
-          volume create v 20            | 2 | '20' has no unit and means bytes; write 20M or 20G
+          volume create v 20            | 2 | '20' has no unit and would be read as bytes; write 20M or 20G
           volume create v -- -5         | 2 | is not a size
           volume create                 | 2 | Missing required parameter: 'NAME'
           volume create a/b 1G          | 3 | pool a does not exist

@@ -86,7 +86,7 @@ class PoolCheckCommandTest {
     metadata.setInSuperblock(MetadataFileCorruptor.FLAGS, 1);
     refusedBecauseOfTheMark();
     var marked = lumeo.run("pool", "check");
-    assertThat(marked.out()).doesNotContain("sound").contains("--clear-needs-check");
+    assertThat(marked.out()).doesNotContain("clean:").contains("--clear-needs-check");
     assertThat(marked.exitCode()).isEqualTo(14);
     assertThat(lumeo.run("pool", "check", "--output", "json").out())
         .contains("\"needsCheck\" : true");

@@ -130,7 +130,7 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
             view -> view.transactionId().doubleValue()),
         own.gauge(
             "snapshot_ticks_left",
-            "Remaining ticks of the snapshot clock.",
+            "Number of snapshots that the pool can still take in its lifetime.",
             ThinPoolView::snapshotTicksLeft),
         own.gauge("volumes", "Volumes and clones in the pool.", ThinPoolView::volumeCount),
         own.gauge("snapshots", "Snapshots in the pool.", ThinPoolView::snapshotCount),

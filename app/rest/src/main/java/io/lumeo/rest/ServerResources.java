@@ -35,8 +35,9 @@ final class ServerResources implements ResourceGroup {
           "scheme",
           "bearer",
           "description",
-          "an API token, or the content of the file 'token' in the server's directory; an"
-              + " API token can be limited to scopes, which are path prefixes without /api/v1/");
+          "An API token, or the content of the file 'token' in the server's directory. An"
+              + " API token can be limited to scopes. A scope is a path prefix, written without"
+              + " /api/v1/.");
   private static final Map<String, String> SESSION =
       Map.of(
           "type",
@@ -46,7 +47,8 @@ final class ServerResources implements ResourceGroup {
           "name",
           "lumeo-session",
           "description",
-          "the cookie set by POST /api/v1/session; changes also require X-CSRF-Token");
+          "The session cookie set by POST /api/v1/session. Requests that change data must"
+              + " also send the X-CSRF-Token header.");
 
   private final String instance;
   private final String version;

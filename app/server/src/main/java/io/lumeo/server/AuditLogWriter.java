@@ -57,8 +57,8 @@ final class AuditLogWriter implements RequestAuditor {
     }
     if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
       throw new StorageException.OutOfSpace(
-          ("%s, and %s cannot use the remaining reserve after repeated failures; free some"
-                  + " space there, or run 'lumeo' on that machine as the owner")
+          ("%s, and %s cannot use the reserved disk space after repeated failures; free"
+              + " some space on that disk, or run 'lumeo' on that machine as the owner")
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
     requireUnderRate(caller);
@@ -81,7 +81,7 @@ final class AuditLogWriter implements RequestAuditor {
   private void requireUnderRate(CallerIdentity caller) throws StorageException {
     if (isLimited(caller) && refusalsOf(caller).isOverRateAfterIntent(clock.instant())) {
       throw new StorageException.Busy(
-          "too many changes of %s have failed; try again in a minute".formatted(caller.name()));
+          "too many changes by %s have failed; try again in a minute".formatted(caller.name()));
     }
   }
 
@@ -132,7 +132,7 @@ final class AuditLogWriter implements RequestAuditor {
     audit.append(
         entry(
             event,
-            omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
+            omitted == 0 ? "" : " (%d earlier refusals were not recorded)".formatted(omitted)));
   }
 
   private FailedRequestRateLimiter refusalsOf(CallerIdentity caller) {

@@ -47,7 +47,8 @@ final class ListenAddressCheck {
     } catch (IOException e) {
       socket.close();
       throw new StorageException.Busy(
-          "%s cannot listen on %s: %s; stop the process that uses it, or choose another port %s"
+          ("%s cannot listen on %s: %s; stop the process that uses the port, or choose"
+              + " another port %s")
               .formatted(
                   what,
                   SocketAddressFormatter.format(address),

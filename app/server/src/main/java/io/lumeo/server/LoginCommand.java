@@ -35,7 +35,7 @@ final class LoginCommand implements Callable<Integer> {
       arity = "0..1",
       description =
           "Server directory (default: $LUMEO_DIR, then the current directory's pool, then"
-              + " the configured one).")
+              + " the configured directory).")
   private @Nullable Path directory;
 
   LoginCommand(ProcessEnvironment environment, CliConsole console) {

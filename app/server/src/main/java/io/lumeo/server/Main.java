@@ -91,7 +91,7 @@ public final class Main {
             () -> new ClusterJoinCommand(console)),
         new SubcommandDefinition(
             "cluster export-master",
-            "Back up a stopped master, to recover without a quorum.",
+            "Back up a stopped master, for recovery after the quorum is lost.",
             () -> new ClusterExportMasterCommand(environment, console)),
         new SubcommandDefinition(
             "cluster restore-master",
@@ -103,7 +103,7 @@ public final class Main {
             () -> new ClusterRestoreDataCommand(environment, console)),
         new SubcommandDefinition(
             "cluster resolve-disks",
-            "Accept or set aside the rolled-back disks of a stopped datanode.",
+            "Recover a stopped datanode whose disks were reverted to older data.",
             () -> new ClusterResolveDisksCommand(console)),
         new SubcommandDefinition(
             "cluster drill",

@@ -123,7 +123,7 @@ public final class ManagementRuntime implements Closeable {
     var other = StateDatabase.ownerPid(configuration.stateLocation(secrets));
     if (other.isPresent()) {
       throw new StorageException.Busy(
-          "the hosts of %s are already managed by process %d; stop it first"
+          "the hosts of %s are already managed by process %d; stop that process first"
               .formatted(file, other.getAsLong()));
     }
     var events = new ServerEventBus();
@@ -277,7 +277,7 @@ public final class ManagementRuntime implements Closeable {
         .audit()
         .reserve()
         .shortage()
-        .map(full -> full + "; free some space there, until then only deleting and extending work");
+        .map(full -> full + "; free some space on that disk; until then, only delete and extend operations work");
   }
 
   /// Starts managing the hosts.

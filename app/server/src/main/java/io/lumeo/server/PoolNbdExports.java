@@ -111,7 +111,7 @@ public final class PoolNbdExports implements NbdExportProvider {
     var names = volumes.list().stream().filter(PoolNbdExports::isListed).toList();
     if (names.size() != 1) {
       throw new StorageException.NotFound(
-          "there are %d volumes and no default; name one".formatted(names.size()));
+          "there are %d volumes and no default; specify a volume name".formatted(names.size()));
     }
     return names.getFirst().name();
   }

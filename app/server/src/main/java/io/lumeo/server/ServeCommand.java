@@ -27,9 +27,9 @@ import picocli.CommandLine.Option;
     name = "serve",
     footer = {
       "",
-      "SIGHUP reloads the configuration; an invalid one is rejected. Changes under"
-          + " 'server' require a restart. SIGTERM and Ctrl-C stop the server after its running"
-          + " operations."
+      "SIGHUP reloads the configuration; an invalid configuration is rejected. Changes"
+          + " under 'server' require a restart. SIGTERM and Ctrl-C stop the server after its"
+          + " running operations."
     })
 final class ServeCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;

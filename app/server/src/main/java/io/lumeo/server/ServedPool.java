@@ -140,13 +140,14 @@ public final class ServedPool implements Closeable {
       case PoolEvent.DataLow(long free, long lowWater) ->
           LOG.log(
               Level.WARNING,
-              "data is low: {0} blocks free, the low-water mark is {1}; extend the pool",
+              "data space is low: {0} blocks free, the low-water mark is {1}; extend the pool",
               free,
               lowWater);
       case PoolEvent.MetadataLow(long left, long lowWater) ->
           LOG.log(
               Level.WARNING,
-              "metadata is low: {0} blocks left for changes, the low-water mark is {1}; extend it",
+              "metadata space is low: {0} blocks left for changes, the low-water mark is"
+                  + " {1}; extend the metadata",
               left,
               lowWater);
       case PoolEvent.ModeChanged(var from, var to, var reason) ->

@@ -40,7 +40,7 @@ final class StartupBanner {
         + lowSpaceWarning(pool)
         + tcpWarning()
         + (volume.isPresent() ? tryNext(volume.get()) : noVolumeHint())
-        + "\nCtrl-C stops it.";
+        + "\nCtrl-C stops the server.";
   }
 
   private String pool(ThinPoolView pool) {
@@ -57,7 +57,7 @@ final class StartupBanner {
                     pool.volumeCount(),
                     pool.snapshotCount());
     return pool.readOnly()
-        ? summary + "It is served read-only, without policies or monitoring.\n"
+        ? summary + "The pool is served read-only, without policies or monitoring.\n"
         : summary;
   }
 
@@ -92,7 +92,8 @@ final class StartupBanner {
   private String lowSpaceWarning(ThinPoolView pool) {
     long free = server.files().data().toFile().getUsableSpace();
     return server.createdPool() && free < pool.dataSizeBytes()
-        ? "\nThe disk has only %s free. Writes fail when it is full, even if the pool is not.\n"
+        ? ("\nThe disk has only %s free. Writes fail when the disk is full, even if the"
+            + " pool is not.\n")
             .formatted(ByteSize.format(free))
         : "";
   }

@@ -73,7 +73,7 @@ final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--volume-size",
       paramLabel = "SIZE",
-      description = "Size of that volume (default: 10G).",
+      description = "Size of the first volume (default: 10G).",
       defaultValue = "10G")
   private ByteSize firstVolumeSize = new ByteSize(ServerOptions.FIRST_VOLUME_BYTES);
 
@@ -82,7 +82,7 @@ final class UpCommand implements Callable<Integer> {
       description =
           "Log everything on standard error (default: to DIR/"
               + ServerLogFile.NAME
-              + ", and only warnings here).")
+              + ", and only warnings on standard error).")
   private boolean verbose;
 
   @Mixin private PoolFormatOptions format = new PoolFormatOptions();

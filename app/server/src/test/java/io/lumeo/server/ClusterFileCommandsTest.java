@@ -176,7 +176,7 @@ class ClusterFileCommandsTest {
   void verifyReadsTheReplicaThatADownloadDoesNotNeed() throws Exception {
     cluster.lumeo("client upload DIR/one verified");
     await()
-        .untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("sound"));
+        .untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("passed verification"));
 
     cluster.nodes().stop("datanode-2");
     try {

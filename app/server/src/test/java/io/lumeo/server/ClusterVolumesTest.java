@@ -285,7 +285,7 @@ class ClusterVolumesTest {
     assertThat(clone.eventualBytes()).isEqualTo(3 * (EXTENT - BLOCK));
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
-            "costs 1.5 GiB: 768 MiB unique and 768 MiB shared",
+            "uses 1.5 GiB: 768 MiB unique and 768 MiB shared",
             "include every replica",
             "take a snapshot",
             "A thick clone shares the existing reservation",

@@ -78,7 +78,7 @@ class FileRecoveryTest {
         assertThatThrownBy(() -> read(files, "single/junk"))
             .hasMessageContaining("the data is gone");
         assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
-            .contains("no span header refers to its data", "the segments are kept");
+            .contains("data was not found in any segment", "the segments are kept");
         files.delete("single/junk", FilePrecondition.NONE);
         assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
         assertThat(files.head("lost+found/replaced")).isEmpty();

@@ -93,7 +93,7 @@ class FullStateDiskIT {
         assertThat(server.warnings())
             .singleElement()
             .asString()
-            .contains(disk.directory() + " is full", "only deleting and extending");
+            .contains(disk.directory() + " is full", "only delete and extend operations");
         var reserve = disk.directory().resolve("audit.reserve");
         for (var i = 0; i < 100; i++) {
           assertThat(api.send("POST", LOCAL + "/volumes", VOLUME).statusCode()).isEqualTo(507);
@@ -189,7 +189,7 @@ class FullStateDiskIT {
             .singleElement()
             .asString()
             .contains(
-                disk.directory() + " is full", "without changes, policies, alerts and accounts");
+                disk.directory() + " is full", "changes, policies, alerts and accounts are disabled");
         volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
         volume.flush();
 
@@ -279,7 +279,7 @@ class FullStateDiskIT {
           .allMatch(line -> line.length() < 1000)
           .last()
           .asString()
-          .contains("900 refusals before it were not recorded");
+          .contains("900 earlier refusals were not recorded");
 
       var operator =
           new CallerIdentity("ci", UserRole.OPERATOR, CallerIdentity.AuthMethod.TOKEN, "127.0.0.1");
@@ -290,7 +290,7 @@ class FullStateDiskIT {
         witness.begin(caller, "volume.delete", List.of()).record(Collections.nCopies(100, refusal));
       }
       assertThatThrownBy(() -> witness.admit(operator, "volume.delete"))
-          .hasMessage("too many changes of ci have failed; try again in a minute");
+          .hasMessage("too many changes by ci have failed; try again in a minute");
       assertThatThrownBy(() -> witness.begin(operator, "volume.delete", List.of()))
           .hasMessageContaining("try again in a minute");
       witness.admit(owner, "volume.delete");

@@ -230,7 +230,7 @@ class HostChangesApiTest {
     var request = "{\"snapshot\": \"vg/home-monday\"}";
     var question = api.ask("POST", HOST + "/volumes/home/rollback?dryRun=true", request);
     assertThat(String.valueOf(object(question.get("plan")).get("loss")))
-        .contains("vg/home becomes what vg/home-monday is", "home-before-restore-");
+        .contains("vg/home will be rolled back to vg/home-monday", "home-before-restore-");
     assertThat(commands(question))
         .anyMatch(line -> line.matches(".* lvrename .* lumeo-rollback-.* home"));
 

@@ -189,7 +189,7 @@ final class LumeoProcess implements AutoCloseable {
 
   private void awaitWelcome() throws Exception {
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    while (!log().contains("Ctrl-C stops it.")) {
+    while (!log().contains("Ctrl-C stops the server.")) {
       assertThat(process.waitFor(10, TimeUnit.MILLISECONDS)).as(log()).isFalse();
       assertThat(System.nanoTime()).as(log()).isLessThan(deadline);
     }

@@ -119,7 +119,7 @@ class ServeIT {
       if pid == 0:
           os.execvp(sys.argv[1], sys.argv[1:])
       said = b""
-      while b"Ctrl-C stops it." not in said:
+      while b"Ctrl-C stops the server." not in said:
           said += os.read(terminal, 65536)
       os.close(terminal)
       print(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))

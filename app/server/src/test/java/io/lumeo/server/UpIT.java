@@ -100,7 +100,7 @@ class UpIT {
       assertThat(check.exitCode()).as(check.output()).isEqualTo(7);
       assertThat(check.output())
           .isEqualTo(
-              "lumeo: %s is served by process %d; stop it to check the pool%n"
+              "lumeo: %s is served by process %d; stop that process to check the pool%n"
                   .formatted(directory, up.pid()));
       var second = LumeoProcess.run("up", directory.toString(), "--rest", "0");
       assertThat(second.exitCode()).isEqualTo(7);

@@ -59,7 +59,7 @@ final class DeviceHolderFinder {
     return holders.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "%s is in use: it is part of %s; deactivate that"
+            "%s is in use: it is part of %s; deactivate that device"
                 .formatted(path, String.join(" and ", holders)));
   }
 

@@ -94,7 +94,7 @@ record CephHealthChecker(
               check,
               look("osd", "df"),
               adminRemedy(
-                  "Add an OSD, or move data off the fullest: {command}",
+                  "Add an OSD, or move data off the fullest OSD: {command}",
                   "osd",
                   "reweight-by-utilization"));
       case "OSD_DOWN", "OSD_HOST_DOWN" ->
@@ -281,7 +281,7 @@ record CephHealthChecker(
         problems.add(
             ProblemCode.SNAPSHOTS_HOLD_SPACE,
             volume,
-            "the snapshots of %s hold up to %s that it no longer needs"
+            "the snapshots of %s hold up to %s that the volume no longer needs"
                 .formatted(advisor.inventory().nameOf(volume), HumanFormat.bytes(held)),
             Stream.concat(
                     advisor.deleteOldestSnapshot(volume).stream(),
@@ -309,8 +309,8 @@ record CephHealthChecker(
             List.of(
                 Remedy.inspect(client.displayCommand("rbd", "info", name)),
                 Remedy.manual(
-                    "Check with its owner. The kernel client does not update timestamps,"
-                        + " so it may have been used since.")));
+                    "Check with the image's owner. The kernel client does not update"
+                        + " timestamps, so the image may have been used more recently.")));
       }
     }
   }

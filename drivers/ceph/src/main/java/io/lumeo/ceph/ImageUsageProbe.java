@@ -36,7 +36,7 @@ record ImageUsageProbe(@Nullable CephStateReader reader, Map<String, RbdDeviceMa
     var user = user(item);
     if (user.isPresent()) {
       throw new Busy(
-          "'%s' is in use by %s; stop or unmap it there first"
+          "'%s' is in use by %s; stop the client or unmap the image first"
               .formatted(item.name(), HumanFormat.sanitize(user.get())));
     }
   }

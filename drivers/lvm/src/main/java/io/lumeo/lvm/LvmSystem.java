@@ -749,7 +749,7 @@ public final class LvmSystem implements StorageSystem {
     }
     if (!snapshot.isClassicSnapshot()) {
       throw new StorageSystemException.Unsupported(
-          "%s is not a snapshot; create a snapshot and inspect that"
+          "%s is not a snapshot; create a snapshot and inspect the snapshot"
               .formatted(snapshot.fullName()));
     }
     return inspectDevice(context, snapshot, request, progress);

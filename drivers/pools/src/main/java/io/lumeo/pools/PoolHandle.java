@@ -167,7 +167,7 @@ public class PoolHandle implements Closeable {
   public AllocationView allocation(int parts) throws IOException {
     if (parts < 1 || parts > MAX_PARTS) {
       throw new StorageException.InvalidArgument(
-          "invalid number of parts %d: expected 1 to %d".formatted(parts, MAX_PARTS));
+          "invalid number of parts %d: must be between 1 and %d".formatted(parts, MAX_PARTS));
     }
     var status = volumes.status();
     return new AllocationView(

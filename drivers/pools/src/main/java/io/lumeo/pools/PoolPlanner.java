@@ -105,11 +105,11 @@ final class PoolPlanner {
               "a Lumeo pool cannot be repaired while it is open",
               RemedyAction.CHECK_POOL
                   .of()
-                  .withInstruction("stop the process that has it open and run '{command}'"));
+                  .withInstruction("stop the process that has the pool open and run '{command}'"));
       case Change.AddDevices _ ->
           throw new Unsupported(
               "a Lumeo pool has exactly one data device and one metadata device; extend"
-                  + " those instead");
+                  + " those devices instead");
       case Change.Maintain _ -> throw new Unsupported("a Lumeo pool does not need LVM maintenance");
       case Change.RestoreGroupMetadata _ ->
           throw new Unsupported(
@@ -150,7 +150,8 @@ final class PoolPlanner {
 
   private static Unsupported classicSnapshotsUnsupported() {
     return new Unsupported(
-        "a Lumeo pool has only thin snapshots, which need no store; omit the store size");
+        "a Lumeo pool has only thin snapshots, which need no copy-on-write store; omit the"
+            + " store size");
   }
 
   private static Unsupported encryptionUnsupported() {
@@ -516,7 +517,7 @@ final class PoolPlanner {
     if (rule != null) {
       builder.note(
           "the pool auto-extends when less than %s is free, by %s at a time; both values"
-              + " stay fixed as it grows",
+              + " stay fixed as the pool grows",
           HumanFormat.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
           HumanFormat.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
     }

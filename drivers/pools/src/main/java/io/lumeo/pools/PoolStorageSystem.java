@@ -425,7 +425,7 @@ public final class PoolStorageSystem implements StorageSystem {
     PoolChangeValidator.requirePool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
       throw new StalePlan(
-          "the pool of %s is at sequence %d and the plan was made at %d; plan again"
+          "the pool of %s is at sequence %d but the plan was created at %d; plan again"
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
     var prepared = prepare(state, plan.change(), new PlanId(plan.id()));

@@ -92,7 +92,7 @@ class PoolHandleTest {
         .containsExactly(
             new AllocationPart(2 * BLOCK), new AllocationPart(BLOCK), new AllocationPart(0));
     assertThat(pool.allocation(1).parts()).containsExactly(new AllocationPart(3 * BLOCK));
-    assertThatThrownBy(() -> pool.allocation(0)).hasMessageContaining("1 to 4096");
+    assertThatThrownBy(() -> pool.allocation(0)).hasMessageContaining("between 1 and 4096");
   }
 
   @Test

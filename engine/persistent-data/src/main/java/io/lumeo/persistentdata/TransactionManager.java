@@ -46,7 +46,7 @@ public final class TransactionManager {
       throws StorageException {
     if (blockCount < 1 || blockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "invalid metadata size of %d blocks: expected 1 to %d".formatted(blockCount, MAX_BLOCKS));
+          "invalid metadata size of %d blocks: must be between 1 and %d".formatted(blockCount, MAX_BLOCKS));
     }
     this.device = device;
     this.cache = new BlockCache(this::readVerified, cacheBytes);
@@ -74,7 +74,7 @@ public final class TransactionManager {
       throws IOException {
     if (root.blockCount() < 1 || root.blockCount() > MAX_BLOCKS) {
       throw new StorageException.Damaged(
-          "the metadata space map has an invalid size of %d blocks: expected 1 to %d"
+          "the metadata space map has an invalid size of %d blocks: must be between 1 and %d"
               .formatted(root.blockCount(), MAX_BLOCKS),
           Remedy.manual("repair the metadata"));
     }
@@ -137,7 +137,7 @@ public final class TransactionManager {
   static void requireExisting(long block, long blockCount) throws StorageException.Damaged {
     if (block <= 0 || block >= blockCount) {
       throw new StorageException.Damaged(
-          "reference to metadata block %d is out of range: expected 1 to %d"
+          "reference to metadata block %d is out of range: must be between 1 and %d"
               .formatted(block, blockCount - 1),
           Remedy.manual("check the metadata"));
     }
@@ -286,7 +286,8 @@ public final class TransactionManager {
   public void extend(long newBlockCount) throws IOException {
     if (newBlockCount < blockCount() || newBlockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "cannot resize the metadata from %d to %d blocks: expected %d to %d"
+          ("cannot resize the metadata from %d to %d blocks: the new size must be between"
+              + " %d and %d blocks")
               .formatted(blockCount(), newBlockCount, blockCount(), MAX_BLOCKS));
     }
     requireCapacity(device, newBlockCount);

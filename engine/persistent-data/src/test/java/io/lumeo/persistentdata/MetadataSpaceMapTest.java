@@ -207,7 +207,7 @@ class MetadataSpaceMapTest {
     assertThat(reopened.freeBlockCount()).isEqualTo(4_161_600 - 1 - 1 - 255 - 1);
     assertThatThrownBy(() -> reopened.extend(TransactionManager.MAX_BLOCKS + 1))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("expected 4161600 to 4161600");
+        .hasMessageContaining("must be between 4161600 and 4161600");
   }
 
   @Test

@@ -208,7 +208,7 @@ class TransactionManagerTest {
     for (long block : new long[] {-1, 0, BLOCKS, Long.MAX_VALUE, (1L << 32) | 5}) {
       assertThatThrownBy(() -> transaction.read(block, BlockKind.BITMAP))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("out of range: expected 1 to 1023");
+          .hasMessageContaining("out of range: must be between 1 and 1023");
     }
   }
 

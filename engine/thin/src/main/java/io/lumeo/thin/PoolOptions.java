@@ -53,7 +53,7 @@ public record PoolOptions(
     long seconds = commitPeriod.toSeconds();
     if (seconds < 1 || seconds > MAX_COMMIT_PERIOD_SECONDS) {
       throw new IllegalArgumentException(
-          "invalid commit period of %d s: expected 1 to %d"
+          "invalid commit period of %d s: must be between 1 and %d"
               .formatted(seconds, MAX_COMMIT_PERIOD_SECONDS));
     }
   }

@@ -9,7 +9,7 @@ public record ThinId(int value) implements Comparable<ThinId> {
 
   public ThinId {
     if (value < 0 || value > MAX) {
-      throw new IllegalArgumentException("thin id " + value + " is not in 0.." + MAX);
+      throw new IllegalArgumentException("thin id " + value + " must be between 0 and " + MAX);
     }
   }
 

@@ -408,7 +408,7 @@ class PoolCommitTest {
     }
     for (int seconds : new int[] {0, 301}) {
       assertThatThrownBy(() -> options.withCommitPeriod(Duration.ofSeconds(seconds)))
-          .hasMessageContaining("expected 1 to 300");
+          .hasMessageContaining("must be between 1 and 300");
     }
   }
 

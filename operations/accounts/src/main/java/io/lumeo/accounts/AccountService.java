@@ -137,7 +137,7 @@ public final class AccountService {
   private static void requireOwnRole(User user) throws StorageException {
     if (user.provider() != null) {
       throw new StorageException.Unsupported(
-          "the role of %s comes from its groups at %s; change them there"
+          "the role of %s comes from its groups at %s; change the groups at that provider"
               .formatted(user.name(), user.provider()));
     }
   }
@@ -265,7 +265,7 @@ public final class AccountService {
     return !user.name().equals(OWNER) && store.addExternal(user, identity.subject())
         ? logInIfEnabled(user, role, EXTERNAL_SESSION_LIFETIME, now)
         : new LoginResult.AccessDenied(
-            "another user named '%s' already exists; ask an administrator to remove it"
+            "another user named '%s' already exists; ask an administrator to remove that user"
                 .formatted(user.name()));
   }
 

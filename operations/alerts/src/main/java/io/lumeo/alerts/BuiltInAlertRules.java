@@ -76,8 +76,8 @@ public final class BuiltInAlertRules {
               .remedies(
                   DOCTOR,
                   manual(
-                      "Back up the metadata before a repair: it is small, and a second"
-                          + " repair may lose data that the first preserved."));
+                      "Back up the metadata before a repair. The backup is small, and a"
+                          + " second repair may lose data that the first repair preserved."));
       case POOL_READ_ONLY -> poolState("ro").remedies(DOCTOR);
       case POOL_OUT_OF_SPACE ->
           poolState("out_of_data")
@@ -180,7 +180,7 @@ public final class BuiltInAlertRules {
           fillingFast(Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
                   inspect("iostat -x 5 3"),
-                  manual("Find and stop the writer, or extend immediately."));
+                  manual("Find and stop the process that is writing, or add space immediately."));
       case FILE_SYSTEM_FULL_SOON ->
           fullSoon(Metric.FILESYSTEM_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
@@ -190,7 +190,7 @@ public final class BuiltInAlertRules {
           fillingFast(Metric.FILESYSTEM_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
                   inspect("lsof -w +D {mountpoint}"),
-                  manual("Find and stop the writer, or extend immediately."));
+                  manual("Find and stop the process that is writing, or add space immediately."));
       case POLICY_MATCHES_NOTHING ->
           new RuleBuilder(new Gauge(Metric.POLICY_VOLUMES), COUNT)
               .below(warning(1))
@@ -261,8 +261,8 @@ public final class BuiltInAlertRules {
               .remedies(
                   RemedyAction.SHOW_POLICY.of("{policy}").readOnly(),
                   manual(
-                      "If no snapshots were created, fix that first; otherwise check why"
-                          + " replication fails or is slow."),
+                      "If no snapshots were created, fix the snapshot policy first;"
+                          + " otherwise check why replication fails or is slow."),
                   RemedyAction.LIST_AUDIT_LOG.of("", "snapshot.copy").readOnly());
       case HOST_DOWN ->
           new RuleBuilder(new Gauge(Metric.HOST_UP), FLAG)

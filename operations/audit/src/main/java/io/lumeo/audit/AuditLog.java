@@ -261,7 +261,8 @@ public final class AuditLog implements AutoCloseable {
           add(
               intent.outcome(
                   AuditResult.FAILED,
-                  "not started: cannot write the intent to the state database or the anchor"));
+                  "not started: cannot write the start record to the state database or the"
+                      + " anchor file"));
         } catch (IOException again) {
           e.addSuppressed(again);
         }

@@ -366,18 +366,19 @@ class ConfigurationReaderTest {
             "7: growth[five].maximum: must be larger than the step",
             "8: growth[six].reserve: is not supported by LVM auto-extend; remove it or use"
                 + " mode 'managed'",
-            "8: growth[six].mountPoint: only volumes have a file system; use it together with"
-                + " 'volume'",
+            "8: growth[six].mountPoint: only volumes have a file system; use this key"
+                + " together with 'volume'",
             "9: growth[seven].volume: only one of 'pool', 'volume', 'store' is allowed;"
                 + " 'pool' is already set",
-            "10: growth[eight].metadata: only pools have metadata; use it together with 'pool'",
+            "10: growth[eight].metadata: only pools have metadata; use this key together"
+                + " with 'pool'",
             "10: growth[eight].metadata.maximum: must be larger than the step",
             "11: growth[nine].step: '0%' must be greater than 0",
             "16: policies[p].snapshot.store: a thin snapshot has no store; remove the key"
                 + " or set kind to classic",
             "20: policies[q].snapshot.storeMaximum: must not be less than 'store'",
-            "21: policies[q].retention: keeps only the minimum; set hourly to yearly,"
-                + " last, or within",
+            "21: policies[q].retention: keeps only the minimum; set hourly, daily, weekly,"
+                + " monthly, yearly, last, or within",
             "22: monitors.pollInterval: maxPollInterval (1m) must not be shorter than"
                 + " pollInterval (2m)",
             "25: alerts.rules.pool-data-full.warning: the warning threshold of"

@@ -106,7 +106,7 @@ public record OverProvisioning(
     return String.format(
         Locale.ROOT,
         "volumes may grow to %.2f times the pool (%.2f with snapshots, %.2f times its"
-            + " maximum size); above 1, the pool can fill up before they do",
+            + " maximum size); above 1, the pool can fill up before its volumes do",
         ratio(),
         ratioWithSnapshots(),
         ratioOfReachable());

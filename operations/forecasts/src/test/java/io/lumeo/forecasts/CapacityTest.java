@@ -239,7 +239,7 @@ class CapacityTest {
     assertThat(promised().text())
         .isEqualTo(
             "volumes may grow to 1.50 times the pool (3.00 with snapshots, 0.75 times its"
-                + " maximum size); above 1, the pool can fill up before they do");
+                + " maximum size); above 1, the pool can fill up before its volumes do");
     assertThat(new OverProvisioning(5, 5, 0, 0).ratio()).isZero();
   }
 

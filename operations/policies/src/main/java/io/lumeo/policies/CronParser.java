@@ -227,7 +227,8 @@ final class CronParser {
     }
     throw syntaxError(
         column,
-        "none of the selected months has a day %d, so it would never run; use L for the last day"
+        ("none of the selected months has a day %d, so the schedule would never run; use L"
+            + " for the last day")
             .formatted(days.first()));
   }
 

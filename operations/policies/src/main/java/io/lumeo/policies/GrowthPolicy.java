@@ -198,7 +198,7 @@ public final class GrowthPolicy {
           .formatted(inputs.name(), fill(), rule.thresholdPercent());
     }
     if (size > 0 && isFullWithin(rule.leadTime())) {
-      return "%s is %s full and may be full in %s, within %s"
+      return "%s is %s full and may be full in %s, within the lead time of %s"
           .formatted(
               inputs.name(),
               fill(),

@@ -25,7 +25,7 @@ public record JobSchedule(
     PolicyIdValidator.require(id);
     if (jitter.isNegative() || (catchUp != null && catchUp.isNegative())) {
       throw new IllegalArgumentException(
-          "policy %s has a jitter of %s and a catch-up of %s; give durations of 0 or more"
+          "policy %s has a jitter of %s and a catch-up of %s; neither may be negative"
               .formatted(id, jitter, catchUp));
     }
   }

@@ -52,7 +52,8 @@ public record RetentionPolicy(
     }
     if (buckets.isEmpty() && last == 0 && within == null) {
       throw new IllegalArgumentException(
-          "policy %s would keep nothing; give hourly … yearly, last, or within".formatted(id));
+          ("policy %s would keep nothing; set hourly, daily, weekly, monthly, yearly, last,"
+              + " or within").formatted(id));
     }
     var maxKept = last;
     for (var count : buckets.values()) {

@@ -188,7 +188,7 @@ public final class SnapshotAdmissionChecker {
           ("%s has %d classic snapshots; one more would turn each first write to a block"
                   + " into %d writes")
               .formatted(volume, existing, existing + 2),
-          List.of("delete an older one", "use a thin volume", "raise the limit of " + limit));
+          List.of("delete an older snapshot", "use a thin volume", "raise the limit of " + limit));
     }
     var left = group.freeBytes() - storeBytes;
     var kept = reserve.toBytes(group.sizeBytes());

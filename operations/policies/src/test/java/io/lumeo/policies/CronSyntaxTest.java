@@ -31,8 +31,8 @@ class CronSyntaxTest {
           5-1 * * * *       |  1 | the range ends at 1, before it begins at 5; write two ranges
           */0 * * * *       |  3 | the step must be at least 1
           */60 * * * *      |  3 | a step of 60 selects only one value from 0 to 59; use that value instead
-          0 0 31 2 *        |  5 | none of the selected months has a day 31, so it would never run; use L for the last day
-          0 0 31 4,6 MON    |  5 | none of the selected months has a day 31, so it would never run; use L for the last day
+          0 0 31 2 *        |  5 | none of the selected months has a day 31, so the schedule would never run; use L for the last day
+          0 0 31 4,6 MON    |  5 | none of the selected months has a day 31, so the schedule would never run; use L for the last day
           1,,2 * * * *      |  3 | unexpected ","; expected a minute
           1,2- * * * *      |  5 | unexpected " "; expected a minute
           ? * * * *         |  1 | unexpected "?"; expected a minute

@@ -186,7 +186,7 @@ class ScheduledRunPlannerTest {
     assertThatThrownBy(() -> JobSchedule.of("Nightly!", "@daily"))
         .hasMessageContaining("invalid policy id \"Nightly!\"");
     assertThatThrownBy(() -> jittered(Duration.ofSeconds(-1)))
-        .hasMessageContaining("give durations of 0 or more");
+        .hasMessageContaining("neither may be negative");
   }
 
   private static JobSchedule jittered(Duration jitter) {

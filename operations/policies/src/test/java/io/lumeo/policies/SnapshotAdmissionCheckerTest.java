@@ -205,7 +205,7 @@ class SnapshotAdmissionCheckerTest {
             new Refused(
                 "web has 2 classic snapshots; one more would turn each first write to a"
                     + " block into 4 writes",
-                List.of("delete an older one", "use a thin volume", "raise the limit of 2")));
+                List.of("delete an older snapshot", "use a thin volume", "raise the limit of 2")));
   }
 
   @Test

@@ -88,7 +88,7 @@ public final class StorageTuner {
             .formatted(host.host(), String.join(", ", left));
     if (!consent.confirm(action)) {
       throw new StorageSystemException.Busy(
-          "an earlier benchmark left %s on %s, or is still running; remove them first"
+          "an earlier benchmark left %s on %s, or is still running; remove the leftovers first"
               .formatted(String.join(", ", left), host.host()));
     }
     removeLeftovers();

@@ -113,7 +113,7 @@ class FirstUseOfACheckoutIT {
 
     var pool = scratch.resolve("pool");
     try (var server = lumeo.start("up", pool, "--rest", "0")) {
-      server.await(() -> server.output().contains("Ctrl-C stops it."));
+      server.await(() -> server.output().contains("Ctrl-C stops the server."));
     }
   }
 

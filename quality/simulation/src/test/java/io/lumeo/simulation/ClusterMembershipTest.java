@@ -213,7 +213,7 @@ class ClusterMembershipTest {
         "it is empty", () -> it.cluster.state().extentsOn("datanode-1", 0, 1).isEmpty());
     assertThat(it.status().problems())
         .map(Problem::message)
-        .contains("datanode datanode-1 is decommissioned; stop it and remove it");
+        .contains("datanode datanode-1 is decommissioned; stop the datanode and remove it");
     assertRefused(
         () -> it.cluster.call(new AdminRequest.RemoveNode("datanode-1")),
         Code.REFUSED,

@@ -119,7 +119,7 @@ class LeasesAndSnapshotsTest {
     it.cluster.run(seconds(1));
     assertThat(it.status().problems())
         .map(Problem::message)
-        .containsExactly("gateway gateway-1 is down; start it, or remove it");
+        .containsExactly("gateway gateway-1 is down; start or remove the gateway");
   }
 
   @SeededTest(seeds = 3, nightly = 100)

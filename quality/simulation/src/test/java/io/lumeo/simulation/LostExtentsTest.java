@@ -137,7 +137,7 @@ class LostExtentsTest {
   private static void assertFailsAlone(ClusterScenario it, AttachedVolume volume)
       throws IOException {
     long start = it.cluster.clock.nanos();
-    assertRefused(() -> it.cluster.read(volume, 0, 1), Code.DAMAGED, "all of them are lost");
+    assertRefused(() -> it.cluster.read(volume, 0, 1), Code.DAMAGED, "all replicas are lost");
     assertRefused(() -> it.cluster.write(volume, 0, 1, 3), Code.DAMAGED, "explain-salvage");
     it.cluster.write(volume, it.extentBytes, 1, 3);
     it.cluster.await(volume.flush());

@@ -55,9 +55,9 @@ public final class AccessKeyCommands {
               paramLabel = "ROLE",
               defaultValue = "operator",
               description =
-                  "viewer can read; operator (default) can also write, delete and create"
-                      + " buckets; administrator can also delete buckets and versions, and"
-                      + " enable versioning.")
+                  "viewer can read. operator (default) can also write, delete objects and"
+                      + " create buckets. administrator can also delete buckets and versions,"
+                      + " and enable versioning.")
           UserRole role,
       @Option(
               names = "--for",
@@ -108,7 +108,7 @@ public final class AccessKeyCommands {
       @Parameters(paramLabel = "KEY", description = "Key name or ID.") String name,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     var key = new AccessKeyService(options.cluster(session, yes)).revoke(name);

@@ -97,8 +97,9 @@ public final class ClusterCommands {
       name = "salvage",
       description = {
         "Return a volume to service without its lost extents.",
-        "The datanodes of those extents must be stopped, not just unreachable. I/O to a"
-            + " lost extent fails until a replica returns; the rest of the volume is usable."
+        "The datanodes that held the lost extents must be stopped, not just unreachable."
+            + " I/O to a lost extent fails until a replica returns; the rest of the volume is"
+            + " usable."
       })
   void salvage(
       @Mixin ClusterOptions options,
@@ -114,7 +115,7 @@ public final class ClusterCommands {
           boolean discard,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     var done =
@@ -153,8 +154,8 @@ public final class ClusterCommands {
       name = "maintenance",
       description = {
         "Put a datanode into maintenance, and wait until it can be stopped.",
-        "It receives no new extents, and its replicas are not rebuilt elsewhere. When it"
-            + " returns, only the changes are resynced."
+        "The datanode receives no new extents, and its replicas are not rebuilt elsewhere."
+            + " When it returns, only the changes are resynced."
       })
   void maintenance(
       @Mixin WaitOptions options,
@@ -172,7 +173,7 @@ public final class ClusterCommands {
   void decommission(
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
-      @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
+      @Option(names = "--stop", description = "Stop decommissioning; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageSystemException, IOException {
     if (stop) {
@@ -185,7 +186,7 @@ public final class ClusterCommands {
   @Command(name = "rebalance", description = "Move replicas to even out the usage of datanodes.")
   void rebalance(
       @Mixin WaitOptions options,
-      @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
+      @Option(names = "--stop", description = "Stop rebalancing; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageSystemException, IOException {
     changes(options).rebalance(!stop);
@@ -286,7 +287,7 @@ public final class ClusterCommands {
       throws StorageSystemException, IOException {
     var cluster = cluster(options);
     var added = cluster.addMaster(node, address, raftAddress);
-    printer(options).done(node + " is a master", added);
+    printer(options).done(node + " is now a master", added);
   }
 
   @Command(
@@ -301,7 +302,7 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "NODE", description = "Node name.") String node,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes)).remove(node);
@@ -322,7 +323,7 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "NAME", description = "Administrator or node name.") String name,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     new ClusterService(options.cluster(session, yes))
@@ -351,7 +352,7 @@ public final class ClusterCommands {
       @Option(
               names = "--keep",
               paramLabel = "TIME",
-              description = "Afterwards, delete backups of this kind that are older than TIME.")
+              description = "Afterwards, delete backups of the same type that are older than TIME.")
           @Nullable Duration keep)
       throws StorageSystemException, IOException {
     recovery(options, false)
@@ -379,7 +380,7 @@ public final class ClusterCommands {
           @Nullable List<String> without,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     var cluster = recovery(options, yes);
@@ -396,7 +397,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "adopt",
-      description = "Create a volume from orphan extents after a metadata restore.")
+      description = "Create a volume from extents that a metadata restore left without one.")
   void adopt(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
@@ -443,7 +444,7 @@ public final class ClusterCommands {
           boolean inPlace,
       @Option(
               names = "--discard",
-              description = "Afterwards, discard the segments if all files were recovered.")
+              description = "If all files are recovered, delete the segments they were recovered from.")
           boolean discard,
       @Option(
               names = {"-n", "--dry-run"},
@@ -451,7 +452,7 @@ public final class ClusterCommands {
           boolean dryRun,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     var context = session.context(options.selector(), options.output(), dryRun, yes);
@@ -471,14 +472,14 @@ public final class ClusterCommands {
 
   @Command(
       name = "discard",
-      description = "Delete orphan extents, or all extents of a stale datanode.")
+      description = "Delete orphan extents, or the data of a datanode that missed a restore.")
   void discard(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
           String orphanId,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     printer(options).done(orphanId + " is discarded", recovery(options, yes).discard(orphanId));

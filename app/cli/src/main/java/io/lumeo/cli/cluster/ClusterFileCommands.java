@@ -25,7 +25,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(name = "client", synopsisSubcommandLabel = "COMMAND")
 public final class ClusterFileCommands {
   private static final String FILE = "File ID or path. Start a numeric path with a slash: /2024.";
-  private static final String YES = "Do it without asking.";
+  private static final String YES = "Do not ask for confirmation.";
 
   private final CliSession session;
 
@@ -75,7 +75,7 @@ public final class ClusterFileCommands {
           @Nullable Map<String, String> metadata,
       @Option(
               names = "--resumable",
-              description = "Keep uploaded parts for a week, so that the same command can resume.")
+              description = "Keep uploaded parts for a week; repeat the command to resume.")
           boolean resumable,
       @Option(
               names = {"-y", "--yes"},
@@ -131,7 +131,7 @@ public final class ClusterFileCommands {
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(
               names = "--now",
-              description = "Delete permanently: one version by ID, or all versions of a path.")
+              description = "Delete permanently. An ID deletes one version; a path deletes all versions.")
           boolean now,
       @Option(
               names = {"-r", "--recursive"},

@@ -85,8 +85,8 @@ final class ClusterFileFormatter {
       printer.table(verified.flaws(), ERROR_COLUMNS);
       if (!verified.rewritten().isEmpty()) {
         printer.line(
-            "Corrupt data had a valid checksum on its datanode, and was repaired; test the"
-                + " memory of the machines.");
+            "The data was corrupt despite a valid checksum on its datanode, and was"
+                + " repaired; test the memory of the machines.");
       }
       for (var left : verified.unrepaired()) {
         printer.line(

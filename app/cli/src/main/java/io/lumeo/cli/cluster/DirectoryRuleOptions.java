@@ -58,10 +58,10 @@ final class DirectoryRuleOptions extends ClusterOptions {
   @Option(
       names = "--erasure-coding-min-size",
       paramLabel = "SIZE",
-      description = "Keep smaller files replicated (initially 0).")
+      description = "Do not erasure-code files below this size (initially 0).")
   @Nullable ByteSize erasureCodingMinSize;
 
-  @Option(names = "--remove", description = "Remove the rule, and inherit the parent directory's.")
+  @Option(names = "--remove", description = "Remove the rule, so that the parent directory's rule applies.")
   boolean remove;
 
   @Option(names = "--prefix", description = "Treat DIRECTORY as a path prefix, such as logs/2026-.")

@@ -32,7 +32,7 @@ final class FileListOptions extends ClusterOptions {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Stop at the next path after N rows (default: 100000).")
+      description = "Stop after N rows, but finish the current path (default: 100000).")
   int limit = 100_000;
 
   FileListRequest listing() {

@@ -90,7 +90,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     var result = new UpgradeResult(upgrade.version(), upgrade.steps(), dryRun);
     if (!upgrade.steps().isEmpty() && dryRun) {
       printer.document(
-          result, () -> printer.steps("It would run, one at a time:", upgrade.commands()));
+          result, () -> printer.steps("The upgrade would run, one at a time:", upgrade.commands()));
       return ExitCode.WOULD_CHANGE.code();
     }
 

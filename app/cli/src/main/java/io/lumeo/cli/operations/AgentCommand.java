@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
     name = "agent",
     footer = {
       "",
-      "SIGHUP reloads the configuration; an invalid one is rejected. SIGTERM and Ctrl-C"
-          + " stop the agent after its running operations. Only one agent can use a state"
+      "SIGHUP reloads the configuration; an invalid configuration is rejected. SIGTERM and"
+          + " Ctrl-C stop the agent after its running operations. Only one agent can use a state"
           + " database."
     })
 final class AgentCommand implements Callable<Integer> {

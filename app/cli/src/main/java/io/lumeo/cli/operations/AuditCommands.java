@@ -41,7 +41,7 @@ record AuditCommands(CliSession session) {
   @Command(
       name = "verify",
       description = {
-        "Verify the log's hash chain against the state database and the anchor.",
+        "Verify that the audit log has not been modified.",
         "Reports the first modified, missing or reordered record.",
         "Also lists changes that started but have no recorded outcome."
       })
@@ -54,7 +54,7 @@ record AuditCommands(CliSession session) {
     var end =
         intact.unwitnessed() == 0
             ? ""
-            : "; the last %d are not yet confirmed by the state database or the anchor"
+            : "; the last %d are not yet confirmed by the state database or the anchor file"
                 .formatted(intact.unwitnessed());
     return "all %d records are intact%s".formatted(intact.records(), end)
         + withoutOutcome(intact.withoutOutcome());

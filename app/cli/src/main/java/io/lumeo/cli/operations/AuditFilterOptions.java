@@ -51,7 +51,7 @@ final class AuditFilterOptions {
   AuditService.AuditFilter filter() throws StorageException {
     if (limit < 0) {
       throw new StorageException.InvalidArgument(
-          "--limit %d is negative; write how many records to show".formatted(limit));
+          "--limit %d is negative; specify how many records to show".formatted(limit));
     }
     return new AuditService.AuditFilter(since, actor, verb, target, result, limit);
   }

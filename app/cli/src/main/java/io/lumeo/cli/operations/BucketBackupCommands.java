@@ -64,7 +64,7 @@ final class BucketBackupCommands {
   static final class DeleteOptions extends ModifyOptions {
     @Option(
         names = {"-y", "--yes"},
-        description = "Do it without asking.")
+        description = "Do not ask for confirmation.")
     boolean yes;
   }
 

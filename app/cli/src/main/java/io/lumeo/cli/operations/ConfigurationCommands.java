@@ -128,7 +128,7 @@ record ConfigurationCommands(CliSession session) {
           int number,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     var active =

@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
     name = "forecast",
     footer = {
       "",
-      "EARLY, LIKELY and LATE are the dates with a 10, 50 and 90 percent chance of being"
-          + " full. Forecasts need the agent's usage history; without it, the fullest objects"
-          + " are listed first."
+      "EARLY, LIKELY and LATE are the dates by which an object is full with 10, 50 and 90"
+          + " percent probability. Forecasts need the agent's usage history; without it, the"
+          + " fullest objects are listed first."
     })
 final class ForecastCommand implements Callable<Integer> {
 
@@ -50,7 +50,8 @@ final class ForecastCommand implements Callable<Integer> {
         "Show how a change would affect the forecast; repeatable.",
         "volume=200G: add and fill a volume of this size.",
         "delete=14: delete the 14 oldest snapshots.",
-        "monthly=6 or POLICY.monthly=6: keep 6 monthly snapshots; likewise hourly to yearly."
+        "monthly=6 or POLICY.monthly=6: keep 6 monthly snapshots. Also hourly, daily,"
+            + " weekly and yearly."
       })
   private List<WhatIfScenario> scenarios = new ArrayList<>();
 

@@ -51,8 +51,9 @@ record MigrationCommands(CliSession session) {
   @Command(
       name = "start",
       description = {
-        "Start a migration, which copies changes until you finish it.",
-        "Without a running agent, this command copies the data itself; run it again to catch up."
+        "Start a migration; changes are copied until you finish the migration.",
+        "Without a running agent, this command copies the data itself; run it again to"
+            + " copy newer changes."
       })
   int start(
       @Mixin ConfigEditOptions options,
@@ -122,8 +123,8 @@ record MigrationCommands(CliSession session) {
               index = "1..*",
               paramLabel = "COMMAND",
               description =
-                  "After --, a command that stops the writer. It is run on the volume's host when"
-                      + " the copy has caught up.")
+                  "Command that stops writes to the volume, given after --. It runs on the"
+                      + " volume's host when the copy has caught up.")
           @Nullable List<String> stop,
       @Option(
               names = "--wait",
@@ -152,7 +153,7 @@ record MigrationCommands(CliSession session) {
       @Parameters(paramLabel = "VOLUME", description = MIGRATION_HELP) StorageAddress volume,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException, InterruptedException {
     var locator = locator(options, volume, yes);
@@ -208,7 +209,7 @@ record MigrationCommands(CliSession session) {
       steps.add(
           moved.canDeleteOld()
               ? command(options, "volume", "delete", moved.old())
-              : "# Lumeo did not create %s: delete it with the tool that did"
+              : "# Lumeo did not create %s: delete it with the tool that created it"
                   .formatted(moved.old()));
     }
     return steps;

@@ -114,7 +114,7 @@ record PolicyCommands(CliSession session) {
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
       @Option(
               names = {"-y", "--yes"},
-              description = "Do it without asking.")
+              description = "Do not ask for confirmation.")
           boolean yes)
       throws StorageSystemException, IOException {
     return print(

@@ -36,8 +36,8 @@ final class PolicyOptions extends ConfigEditOptions {
       names = "--keep",
       paramLabel = "N",
       description =
-          "Keep the latest N of each volume; older ones go to the trash (default: 24 hourly, 7"
-              + " daily or 4 weekly ones).")
+          "Number of snapshots to keep per volume; older ones go to the trash (default: 24"
+              + " hourly, 7 daily or 4 weekly).")
   private @Nullable Integer keep;
 
   PolicyChange change() throws StorageException {
@@ -51,7 +51,7 @@ final class PolicyOptions extends ConfigEditOptions {
             .toList();
     if (schedules.size() > 1) {
       throw new StorageException.InvalidArgument(
-          "a policy has one schedule; add a second policy for the other");
+          "a policy has one schedule; add a second policy for the other schedule");
     }
     if (keep != null && keep < 1) {
       throw new StorageException.InvalidArgument("--keep must be at least 1");

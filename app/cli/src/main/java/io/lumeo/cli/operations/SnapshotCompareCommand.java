@@ -12,9 +12,10 @@ import picocli.CommandLine.Parameters;
     name = "compare",
     footer = {
       "",
-      "ADDRESS is a volume or one of its snapshots. Copies share blocks, so all copies of that volume"
-          + " are compared, as long as their source snapshots exist. A copy that differs is listed as"
-          + " 'diverged' and is no longer used as a base; the exit code is then 14."
+      "ADDRESS is a volume or one of its snapshots. Copies share blocks, so all copies of"
+          + " that volume are compared, as long as their source snapshots exist. A copy that"
+          + " differs is listed as 'diverged' and is no longer used as a base for incremental"
+          + " copies; the exit code is then 14."
     })
 final class SnapshotCompareCommand extends AbstractSnapshotCommand {
   @Parameters(

@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
       "Only the changes since the last copied snapshot are transferred. That snapshot is"
           + " held until the next copy, or until 'lumeo snapshot release'. Repeat the command to"
           + " resume an interrupted copy.",
-      "A bucket receives only the chunks that it lacks, and needs no hold. To restore a"
-          + " backup, use s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
+      "A bucket receives only the chunks that it lacks, so no snapshot is held. To restore"
+          + " a backup, use s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
     })
 final class SnapshotCopyCommand extends AbstractSnapshotCommand {
 

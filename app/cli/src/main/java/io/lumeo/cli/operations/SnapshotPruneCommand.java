@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
     name = "prune",
     footer = {
       "",
-      "The agent does this every hour; see 'lumeo retention explain'. The snapshots of a"
-          + " removed policy are deleted only if you name that policy."
+      "The agent prunes snapshots every hour; see 'lumeo retention explain'. The snapshots"
+          + " of a removed policy are deleted only if you name that policy."
     })
 final class SnapshotPruneCommand implements Callable<Integer> {
   private final CliSession session;
@@ -32,7 +32,7 @@ final class SnapshotPruneCommand implements Callable<Integer> {
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Do it without asking.")
+      description = "Do not ask for confirmation.")
   private boolean yes;
 
   SnapshotPruneCommand(CliSession session) {

@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Restoring files requires root, and never overwrites a file.",
-      "--in-place takes a safety snapshot first. A volume that is in use changes at its"
-          + " next activation."
+      "--in-place takes a safety snapshot first. A volume that is in use is rolled back at"
+          + " its next activation."
     })
 final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 
@@ -32,8 +32,8 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
       names = "--to",
       paramLabel = "DIR|NAME",
       description =
-          "Name of the new volume; or with --file, a directory on the snapshot's host"
-              + " (default: restored-SNAPSHOT).")
+          "Name of the new volume. With --file: the target directory on the snapshot's"
+              + " host (default: restored-SNAPSHOT).")
   private @Nullable String to;
 
   @Option(names = "--in-place", description = "Roll the volume back to the snapshot.")
@@ -41,12 +41,12 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 
   @Option(
       names = "--keep",
-      description = "With --in-place, keep a thin snapshot instead of consuming it.")
+      description = "With --in-place, keep the snapshot after the rollback (thin only).")
   private boolean keep;
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Do it without asking.")
+      description = "Do not ask for confirmation.")
   private boolean yes;
 
   SnapshotRestoreCommand(CliSession session) {

@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
     name = "verify",
     footer = {
       "",
-      "The snapshot is mounted in a private mount namespace: a thin snapshot through a"
-          + " temporary clone, a classic one read-only."
+      "The snapshot is mounted in a private mount namespace. A thin snapshot is mounted"
+          + " through a temporary clone; a classic snapshot is mounted read-only."
     })
 final class SnapshotVerifyCommand extends AbstractSnapshotCommand {
 

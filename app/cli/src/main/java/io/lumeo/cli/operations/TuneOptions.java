@@ -23,13 +23,13 @@ final class TuneOptions extends HostOptions {
   @Option(
       names = "--group",
       paramLabel = "GROUP",
-      description = "A volume group with free space; nothing else in it is touched.")
+      description = "A volume group with free space; existing volumes are not changed.")
   private @Nullable String group;
 
   @Option(
       names = "--device",
       paramLabel = "DEVICE",
-      description = "An empty device, instead of a group; may be repeated.")
+      description = "An empty device, instead of a volume group; may be repeated.")
   private @Nullable List<String> devices;
 
   @Option(

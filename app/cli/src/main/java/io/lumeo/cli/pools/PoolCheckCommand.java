@@ -57,7 +57,8 @@ final class PoolCheckCommand implements Callable<Integer> {
               .formatted(pool);
     }
     if (report.needsCheck()) {
-      return "marked needs-check: no damage was found, but the pool takes no writes until it is checked with --clear-needs-check";
+      return "marked needs-check: no damage was found, but the pool rejects writes until it"
+          + " is checked with --clear-needs-check";
     }
     return "clean: %s devices, %s data blocks and %s metadata blocks in use"
         .formatted(report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed());

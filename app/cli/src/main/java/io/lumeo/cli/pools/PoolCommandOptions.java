@@ -40,7 +40,7 @@ class PoolCommandOptions extends PoolLocationOptions {
   static class WithConfirmation extends WithDryRun {
     @Option(
         names = {"-y", "--yes"},
-        description = "Do it without asking.")
+        description = "Do not ask for confirmation.")
     boolean yes;
 
     WithConfirmation(EnvironmentVariables variables) {

@@ -104,7 +104,8 @@ final class PoolRecoveryRunner {
     }
     if (PoolFileService.isRootUncertain(report)) {
       printer.line(
-          "after a discard the last root may be one with fewer mappings; check every volume before you write to any");
+          "after a discard the most recent root may have fewer mappings than older roots;"
+              + " check every volume before you write to the pool");
     }
     if (!report.losses().isEmpty()) {
       printer.table(report.losses(), LOSSES);

@@ -18,7 +18,7 @@ final class PoolRestoreCommand implements Callable<Integer> {
 
   @Mixin private PoolRecoveryOptions options;
 
-  @Parameters(paramLabel = "DUMP", description = "The XML of 'lumeo pool dump' or thin_dump.")
+  @Parameters(paramLabel = "DUMP", description = "XML file written by 'lumeo pool dump' or thin_dump.")
   private Path dump = Path.of("");
 
   PoolRestoreCommand(CliSession session) {

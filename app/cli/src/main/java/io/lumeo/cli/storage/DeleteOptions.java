@@ -22,7 +22,7 @@ final class DeleteOptions extends DestructiveChangeOptions {
   @Option(
       names = "--keep-for",
       paramLabel = "TIME",
-      description = "How long it stays in the trash: 12h, 30d (default: 7d).")
+      description = "Time to keep in the trash, such as 12h or 30d (default: 7d).")
   private @Nullable Duration keepFor;
 
   /// Deletes the volumes, provided that all of them exist. Returns the exit code.

@@ -86,7 +86,7 @@ final class HostCommands {
       List<String> healthMessages) {
     if (inventory.pools().isEmpty()) {
       printer.line(
-          "there is no volume group on %s; --host names another host, or a pool of the configuration"
+          "there is no volume group on %s; use --host to select another host or a configured pool"
               .formatted(inventory.system()));
     } else {
       printer.table(inventory.pools(), poolColumns(host, inventory));

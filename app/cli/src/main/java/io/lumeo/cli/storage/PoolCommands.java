@@ -139,7 +139,7 @@ final class PoolCommands {
       name = "set",
       description = {
         "Change the settings of a thin pool.",
-        "--read-only takes effect when the pool is opened next."
+        "--read-only takes effect the next time the pool is opened."
       })
   int set(
       @Mixin ChangeOptions options,

@@ -62,7 +62,7 @@ final class SnapshotCommands {
               names = "--store",
               paramLabel = "SIZE|PERCENT",
               converter = SnapshotStoreSizeConverter.class,
-              description = "The store of a classic snapshot: 5G, or 20%% of its origin.")
+              description = "Copy-on-write store size of a classic snapshot: 5G, or 20%% of its origin.")
           Change.@Nullable StoreSize store,
       @Option(names = "--inactive", description = "Do not activate a thin snapshot.")
           boolean inactive,
@@ -112,7 +112,8 @@ final class SnapshotCommands {
       name = "list",
       description = {
         "List the snapshots of all systems, or of one volume.",
-        "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
+        "FREES is the space that permanent deletion would free. COUNTED shows when FREES"
+            + " was calculated."
       })
   void list(
       @Mixin VolumeListOptions options,
@@ -175,7 +176,7 @@ final class SnapshotCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
           StorageAddress address,
-      @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
+      @Parameters(paramLabel = "NEW", description = "New snapshot name.") String newName)
       throws StorageSystemException, IOException {
     var volumes = new VolumeService(session.context(options));
     return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName));
@@ -186,14 +187,14 @@ final class SnapshotCommands {
       description = {
         "Roll a volume back to a snapshot.",
         "The current content is kept in a safety snapshot, unless you use --no-safety.",
-        "A thin snapshot is kept; a classic one is consumed. If the volume is in use, the"
-            + " rollback is refused or deferred until the next activation."
+        "A thin snapshot is kept; a classic snapshot is removed by the rollback. If the"
+            + " volume is in use, the rollback is refused or deferred until the next activation."
       })
   int rollback(
       @Mixin DestructiveChangeOptions options,
       @Parameters(
               paramLabel = "VOLUME@SNAPSHOT",
-              description = "The snapshot; with --to, the volume.")
+              description = "The snapshot to roll back to. With --to: the volume to roll back.")
           StorageAddress address,
       @Option(
               names = "--to",
@@ -210,7 +211,7 @@ final class SnapshotCommands {
               names = "--no-safety",
               description = "Skip the safety snapshot. The current content is lost.")
           boolean noSafety,
-      @Option(names = "--consume", description = "Consume the snapshot, as an LVM merge does.")
+      @Option(names = "--consume", description = "Remove the snapshot as part of the rollback, as an LVM merge does.")
           boolean consume)
       throws StorageSystemException, IOException {
     requireSameSystem(address, to);

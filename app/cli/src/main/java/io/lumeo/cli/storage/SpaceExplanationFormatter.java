@@ -25,7 +25,8 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
     printer.line("The first two values are logical; all others include every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
-          "%s of it could not be reserved, so writes may find no space; free or add some."
+          ("%s of the volume could not be reserved, so writes may find no space; free or"
+              + " add space.")
               .formatted(HumanFormat.bytes(volume.debtBytes())));
     }
     table(

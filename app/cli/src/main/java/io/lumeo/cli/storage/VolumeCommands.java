@@ -117,7 +117,8 @@ final class VolumeCommands {
       name = "list",
       description = {
         "List the volumes and clones of all systems.",
-        "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
+        "FREES is the space that permanent deletion would free. COUNTED shows when FREES"
+            + " was calculated."
       })
   void list(
       @Mixin VolumeListOptions options,
@@ -230,7 +231,7 @@ final class VolumeCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
           StorageAddress address,
-      @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
+      @Parameters(paramLabel = "NEW", description = "New volume name, in the same pool.")
           String newName)
       throws StorageSystemException, IOException {
     return session.print(options, volumes(options).rename(VolumeLookup.bySyntax(address), newName));
@@ -240,8 +241,8 @@ final class VolumeCommands {
       name = "resize",
       description = {
         "Grow or shrink a volume.",
-        "A detected ext4 or XFS file system grows with it. Shrinking discards data and"
-            + " requires confirmation. The aliases grow and extend imply --no-shrink."
+        "A detected ext4 or XFS file system grows with the volume. Shrinking discards data"
+            + " and requires confirmation. The aliases grow and extend imply --no-shrink."
       })
   int resize(
       @Mixin DestructiveChangeOptions options,
@@ -253,7 +254,7 @@ final class VolumeCommands {
               description = {
                 "New size, or +SIZE to add.",
                 "To subtract, end the command with: -- -1G.",
-                "Without it, only the file system grows to fill the volume."
+                "Without a size, only the file system grows to fill the volume."
               })
           @Nullable SizeChange sizeArgument,
       @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")

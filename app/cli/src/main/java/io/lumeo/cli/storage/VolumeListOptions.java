@@ -8,6 +8,6 @@ import picocli.CommandLine.Option;
 final class VolumeListOptions extends StorageSystemOptions {
   @Option(
       names = "--exact",
-      description = "Recalculate the space that deleting each would free. Can take minutes.")
+      description = "Recalculate the space that deleting each item would free. Can take minutes.")
   boolean exact;
 }

@@ -155,7 +155,7 @@ class ForecastCommandTest {
     var soon = needs("forecast vg --months 1");
     var later = needs("forecast vg --months 12");
     assertThat(later - soon).isBetween(3500L * MIB, 5500L * MIB);
-    lumeo.fails(2, "expected 1 to 24", "forecast --months 25");
+    lumeo.fails(2, "must be between 1 and 24", "forecast --months 25");
     lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x --months 3");
   }
 

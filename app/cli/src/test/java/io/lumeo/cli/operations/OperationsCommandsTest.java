@@ -532,7 +532,7 @@ class OperationsCommandsTest {
   void aTargetThatCannotHoldCopiesIsRefusedWithWhatToDo() {
     var copy = "snapshot copy home@home-snap";
     lumeo.fails(2, "TARGET", copy);
-    lumeo.fails(3, "use ./backup for a directory, or backup: for an SSH host", copy + " backup");
+    lumeo.fails(3, "write ./backup; if you meant an SSH host, write 'backup:'", copy + " backup");
     lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
     lumeo.fails(4, "is already in that pool", copy + " here");
     lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");

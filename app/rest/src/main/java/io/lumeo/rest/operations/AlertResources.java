@@ -41,7 +41,7 @@ public record AlertResources(MonitoringService monitoring, SystemRegistry system
         ApiRoute.of(
                 "POST",
                 "/api/v1/alerts/{alert}/remedies/{remedy}",
-                "applies a remedy of an alert, or shows its plan",
+                "applies or previews a suggested fix for an alert",
                 this::applyRemedy)
             .queryParam(ApiRoute.DRY_RUN, "boolean")
             .queryParam(StorageChangeResources.SEQUENCE, "integer")

@@ -124,7 +124,7 @@ public final class AuditAndReportResources implements ResourceGroup {
     long limit = call.number("limit").orElse(DEFAULT_LIMIT);
     if (limit < 1 || limit > MAX_LIMIT) {
       throw new StorageException.InvalidArgument(
-          "invalid limit %d: expected 1 to %d".formatted(limit, MAX_LIMIT));
+          "invalid limit %d: must be between 1 and %d".formatted(limit, MAX_LIMIT));
     }
     var query =
         new AuditQuery(
@@ -193,7 +193,7 @@ public final class AuditAndReportResources implements ResourceGroup {
     var period = wanted.days() == null ? DEFAULT_PERIOD : Duration.ofDays(wanted.days());
     if (period.isNegative() || period.isZero() || period.toDays() > 731) {
       throw new StorageException.InvalidArgument(
-          "invalid days %d: expected 1 to 731".formatted(period.toDays()));
+          "invalid days %d: must be between 1 and 731".formatted(period.toDays()));
     }
     try {
       var created = createReport(Optional.ofNullable(wanted.report()), period);

@@ -239,7 +239,7 @@ record ForecastResources(
     var text = call.query("points").orElse(Integer.toString(DEFAULT_POINTS));
     if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MAX_POINTS) {
       throw new StorageException.InvalidArgument(
-          "invalid points '%s': expected 1 to %d".formatted(text, MAX_POINTS));
+          "invalid points '%s': must be between 1 and %d".formatted(text, MAX_POINTS));
     }
     return Integer.parseInt(text);
   }

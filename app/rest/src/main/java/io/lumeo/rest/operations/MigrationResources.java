@@ -97,7 +97,7 @@ final class MigrationResources implements ResourceGroup {
         ApiRoute.of(
                 "POST",
                 MIGRATION + "/finish",
-                "transfers the final changes and cuts over",
+                "finishes a migration by switching to the new volume",
                 this::finish)
             .queryParam(WAIT, "integer")
             .produces(BodyType.one(MovedVolume.class))

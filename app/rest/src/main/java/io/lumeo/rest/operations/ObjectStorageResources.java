@@ -103,14 +103,14 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.many(AccessKeyView.class)),
         ApiRoute.of(
-                "POST", KEYS, "creates an access key, and returns its secret once", this::createKey)
+                "POST", KEYS, "creates an access key; the secret is returned only once", this::createKey)
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(BodyType.one(AccessKeyRequest.class))
             .produces(BodyType.one(AccessKeyStore.IssuedAccessKey.class)),
         ApiRoute.of(
                 "POST",
                 KEYS + "/{key}/confirm",
-                "enables a key that a restore has suspended",
+                "reactivates an access key that was suspended by a metadata restore",
                 this::confirmKey)
             .requireRole(UserRole.ADMINISTRATOR),
         ApiRoute.of("DELETE", KEYS + "/{key}", "revokes an access key", this::revokeKey)

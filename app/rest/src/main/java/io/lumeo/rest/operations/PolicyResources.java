@@ -82,7 +82,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
             .paged()
             .produces(BodyType.many(RetentionDecisionView.class)),
         ApiRoute.of(
-                "GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
+                "GET", "/api/v1/growth", "explains the decisions of the auto-extend rules", this::growth)
             .produces(BodyType.many(GrowthView.class)));
   }
 
@@ -167,7 +167,7 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
     var days = wanted.days() == null ? DEFAULT_DAYS : wanted.days();
     if (days < 1 || days > MAX_DAYS) {
       throw new StorageException.InvalidArgument(
-          "invalid days %d: expected 1 to %d".formatted(days, MAX_DAYS));
+          "invalid days %d: must be between 1 and %d".formatted(days, MAX_DAYS));
     }
     try {
       var timetable = timetable(wanted);

@@ -23,7 +23,7 @@ public record SnapshotRequest(
     }
     if (storePercent != null && (storePercent < 1 || storePercent > 100)) {
       throw new IllegalArgumentException(
-          "invalid storePercent %d: expected 1 to 100".formatted(storePercent));
+          "invalid storePercent %d: must be between 1 and 100".formatted(storePercent));
     }
   }
 }

@@ -101,10 +101,10 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
         change(
                 "POST",
                 SNAPSHOTS,
-                "creates a snapshot, or several atomically",
+                "creates one or more snapshots atomically",
                 this::createSnapshots)
             .consumes(BodyType.oneOrMany(SnapshotRequest.class)),
-        change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
+        change("PATCH", SNAPSHOT, "changes a snapshot's name, tags or copy-on-write store size", this::update)
             .consumes(BodyType.one(VolumeUpdateRequest.class)),
         change("DELETE", SNAPSHOT, "moves a snapshot to the trash", this::delete)
             .queryParam(KEEP_HOURS, "integer")

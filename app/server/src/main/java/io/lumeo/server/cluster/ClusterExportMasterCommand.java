@@ -18,9 +18,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Use it when the masters were rolled back, or most have lost their directories:",
+      "Use this command if the masters were reverted to older data, or most have lost"
+          + " their directories:",
       "  1. Stop all masters. Leave the datanodes and their disks as they are.",
-      "  2. On a master that has its directory, run this command as its user.",
+      "  2. On a master with an intact directory, run this as the master's user.",
       "  3. On every master, move the directory raft out of its data_dir, and run",
       "     'lumeo cluster restore-master TARGET -config FILE'.",
       "  4. Start the masters and all datanodes, and run 'lumeo cluster restore'.",

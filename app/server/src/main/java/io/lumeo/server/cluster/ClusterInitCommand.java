@@ -36,7 +36,7 @@ public final class ClusterInitCommand implements Callable<Integer> {
       required = true,
       description =
           "Configuration of an initial master; repeatable. Each data_dir is prepared"
-              + " locally; move it to its machine.")
+              + " locally; move it to that master's machine.")
   private List<Path> files = new ArrayList<>();
 
   public ClusterInitCommand(CliConsole console) {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo cluster join`: gets an administrator's credentials on another machine.
-@Command(footer = {"", "It reads a token of 'lumeo cluster token admin' from standard input."})
+@Command(footer = {"", "The join token is read from standard input. Create it with 'lumeo cluster token admin'."})
 public final class ClusterJoinCommand implements Callable<Integer> {
   private final CliConsole console;
 

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "This is unnecessary while other replicas exist. Newer data is never replaced, and"
-          + " the command is safe to repeat."
+      "A restore is unnecessary while other replicas exist. Newer data is never replaced,"
+          + " and the command is safe to repeat."
     })
 public final class ClusterRestoreDataCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -28,7 +28,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+      description = "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
   private String backup = "";
 
   @Option(

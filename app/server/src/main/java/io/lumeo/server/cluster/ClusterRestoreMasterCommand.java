@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Stop all masters. On each, move the raft directory away and run this command as the"
-          + " master's user. Then start them."
+          + " master's user. Then start all masters."
     })
 public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -28,7 +28,8 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "Metadata or data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+          "A metadata or data backup, or a directory or s3://BUCKET/PREFIX whose latest"
+              + " backup is used.")
   private String backup = "";
 
   @Option(

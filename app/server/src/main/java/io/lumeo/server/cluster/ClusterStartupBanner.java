@@ -84,7 +84,7 @@ record ClusterStartupBanner(
     return server
         .initialLoginLink()
         .map(
-            link -> "WEB    %s%s  (lets you in once, within ten minutes)\n".formatted(origin, link))
+            link -> "WEB    %s%s  (one-time login link, valid for ten minutes)\n".formatted(origin, link))
         .orElse("WEB    %s/\n".formatted(origin));
   }
 }

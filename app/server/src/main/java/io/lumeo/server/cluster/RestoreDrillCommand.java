@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "The second cluster runs in this process, has certificates of its own, and cannot talk to the"
-          + " first. It is deleted afterwards."
+      "The temporary cluster runs in this process, has its own certificates, and cannot"
+          + " contact the original cluster. It is deleted afterwards."
     })
 public final class RestoreDrillCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -37,7 +37,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
+      description = "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
   private String backup = "";
 
   @Option(

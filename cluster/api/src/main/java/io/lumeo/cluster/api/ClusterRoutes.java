@@ -82,7 +82,8 @@ public record ClusterRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "POST",
             "/api/v1/recovery/start",
-            "Request replica reports from all datanodes; repair starts automatically.",
+            "Ask all datanodes to report their replicas. Missing replicas are then"
+                + " repaired automatically.",
             RecoveryStatus.class,
             _ -> recovery(statusAfter(new AdminRequest.ScanSpace()))),
         SnakeCaseJson.route(

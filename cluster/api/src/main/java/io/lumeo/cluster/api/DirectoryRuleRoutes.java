@@ -52,7 +52,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "GET",
             PATH,
-            "List directory rules; the longest matching prefix applies to a file.",
+            "List directory rules. Each file follows the rule with the longest matching prefix.",
             DirectoryRuleList.class,
             _ -> new DirectoryRuleList(rules().stream().map(DirectoryRuleResponse::of).toList())),
         SnakeCaseJson.route(
@@ -67,13 +67,13 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
             .withQuery("replicas", "The number of replicas, 1 to 3.")
             .withQuery(
                 "erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
-            .withQuery("erasure_coding_after", "How long a full segment stays replicated.")
-            .withQuery("erasure_coding_min_bytes", "Smaller files stay replicated.")
+            .withQuery("erasure_coding_after", "How long a full segment stays replicated before it is erasure-coded.")
+            .withQuery("erasure_coding_min_bytes", "Files below this size are not erasure-coded.")
             .withQuery("confirm", CONFIRM),
         SnakeCaseJson.route(
                 "DELETE",
                 PATH,
-                "Remove a directory rule and return the inherited rule.",
+                "Remove a directory rule. Returns the inherited rule that now applies.",
                 DirectoryRuleResponse.class,
                 this::remove)
             .withQuery("prefix", PREFIX)

@@ -38,7 +38,8 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "POST",
             "/api/v1/chunks/{id}/ec-repair",
-            "Verify a fragment and rebuild its damaged blocks from the others.",
+            "Verify an erasure-coded fragment. Damaged blocks are rebuilt from the other"
+                + " fragments.",
             FileRequest.RepairFragmentReply.class,
             request ->
                 repair(
@@ -46,7 +47,7 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
                 "POST",
                 "/api/v1/recovery/erasure-code",
-                "List the files that can and cannot be rebuilt from their fragments.",
+                "Report which erasure-coded files can be rebuilt from their fragments.",
                 RecoverabilityReport.class,
                 request -> recoverable(request.number("after", 0, Long.MAX_VALUE, 0)))
             .withQuery("after", "The 'next' value of the previous page."));

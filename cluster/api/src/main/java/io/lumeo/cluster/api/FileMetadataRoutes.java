@@ -70,7 +70,7 @@ public final class FileMetadataRoutes {
             .withQuery("prefix", "List only paths with this prefix.")
             .withQuery(
                 "delimiter", "The directory separator, such as /; omit it to list recursively.")
-            .withQuery("scope", "current, versions or trash.")
+            .withQuery("scope", "The files to list: current, versions or trash.")
             .withQuery("after", "The next_after value of the previous page.")
             .withQuery("after_version", "The next_after_version value of the previous page.")
             .withQuery("limit", "Page size, 1 to 1000."));
@@ -85,7 +85,8 @@ public final class FileMetadataRoutes {
         SnakeCaseJson.route(
                 "DELETE",
                 "/api/v1/files/{id}",
-                "Delete a file by its latest version, following its directory rule.",
+                "Delete a file, given the ID of its latest version. The directory rule"
+                    + " determines how long it stays in the trash.",
                 FileVersion.class,
                 this::delete)
             .withQuery(
@@ -109,7 +110,7 @@ public final class FileMetadataRoutes {
         SnakeCaseJson.route(
             "POST",
             "/api/v1/gc/run",
-            "Run garbage collection; gateways then compact sparse segments.",
+            "Run garbage collection. Gateways then reclaim the space of deleted files.",
             FileTotals.class,
             _ -> collectGarbage()));
     return routes;
@@ -212,7 +213,7 @@ public final class FileMetadataRoutes {
       throw new ClusterException(
           Code.FAILED,
           "cannot transfer file data: no gateway is running",
-          RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
+          RemedyAction.UPLOAD_FILE.of().withInstruction("start a gateway, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
     var scheme =

@@ -63,7 +63,8 @@ public final class FileTransferRoutes {
         ApiRoute.of(
                 "GET",
                 "/api/v1/files/{id}/content",
-                "Download a file version, or one Range of it.",
+                "Download a file version. A single byte range can be requested with the"
+                    + " Range header.",
                 toAction.apply(FileTransferRoutes::content))
             .produces(BodyType.other(BYTES)),
         ApiRoute.of(

@@ -50,7 +50,8 @@ public record NodeRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "POST",
             NODE + "/maintenance",
-            "Put a datanode into maintenance; stop it once safe_to_stop is true.",
+            "Put a datanode into maintenance. The datanode can be stopped once"
+                + " safe_to_stop is true.",
             NodeResponse.class,
             request -> setMode(request.pathParam("id"), NodeMode.MAINTENANCE)),
         SnakeCaseJson.route(
@@ -81,8 +82,8 @@ public record NodeRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "DELETE",
             NODE,
-            "Remove a node. Fails for a datanode that is running or holds the only replica"
-                + " of a chunk, and for a master while another master is down.",
+            "Remove a node. A datanode must be stopped and must not hold the only replica"
+                + " of a chunk. A master can be removed only while all other masters are up.",
             NodeResponse.class,
             request -> remove(request.pathParam("id"))));
   }

@@ -100,7 +100,7 @@ final class DataBackupWriter {
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
-            "cannot use {0} as the base of an incremental backup: {1}",
+            "cannot use {0} as the base for an incremental backup: {1}",
             store.locationOf(name),
             e.getMessage());
       }

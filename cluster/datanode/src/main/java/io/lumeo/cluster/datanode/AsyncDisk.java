@@ -291,7 +291,8 @@ final class AsyncDisk {
     return new ClusterException(
         Code.FAILED,
         outOfSpace
-            ? "disk %s is offline because its file system is full; free space there, and restart the datanode"
+            ? ("disk %s is offline because its file system is full; free space on that"
+                + " file system, and restart the datanode")
                 .formatted(name())
             : ("disk %s is offline after an error: %s; repair or replace it, then restart"
                     + " the datanode")

@@ -38,7 +38,7 @@ final class DiskSelector {
         .orElseThrow(() ->
             new ClusterException(
                 Code.FAILED,
-                "all disks of this datanode have failed; replace them and restart it"));
+                "all disks of this datanode have failed; replace them and restart the datanode"));
   }
 
   /// Selects a disk to copy a child to, if the parent's disk is unsuitable.

@@ -48,7 +48,7 @@ final class ErasureFragmentHandler {
         stripe.fragments().stream()
             .filter(extent -> extent.pid() == command.resync().pid())
             .findFirst()
-            .orElseThrow(() -> invalid("the extent is not one of its fragments"))
+            .orElseThrow(() -> invalid("the extent is not one of the stripe's fragments"))
             .index();
     var computing =
         new ResyncRound.Context(

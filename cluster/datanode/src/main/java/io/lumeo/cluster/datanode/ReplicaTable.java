@@ -123,7 +123,8 @@ final class ReplicaTable {
     if (replica == null || !replica.holds(generation)) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "this datanode has no complete replica of extent %d in generation %d; use another"
+          ("this datanode has no complete replica of extent %d in generation %d; use"
+              + " another datanode")
               .formatted(pid, generation));
     }
     return replica;
@@ -140,7 +141,7 @@ final class ReplicaTable {
     var _ = requireComplete(pid, 0);
     throw new ClusterException(
         Code.NO_SESSION,
-        "extent %d has no write session in generation %d on this datanode; open it again"
+        "extent %d has no write session in generation %d on this datanode; open the extent again"
             .formatted(pid, generation));
   }
 

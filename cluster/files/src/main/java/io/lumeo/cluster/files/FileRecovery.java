@@ -193,8 +193,8 @@ public final class FileRecovery {
           && isFromBackup(file)
           && !saved.contains(file.etag())) {
         var problem =
-            "no span header refers to its data; if it was deleted after the backup, delete"
-                + " it again";
+            "the file's data was not found in any segment; if the file was deleted after"
+                + " the backup, delete it again";
         lost.add(
             new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
       }

@@ -160,7 +160,7 @@ final class VolumeReader {
       Runnable fail =
           () ->
               result.completeExceptionally(
-                  unreadable(slot, new ClusterException(Code.DAMAGED, "all of them are lost")));
+                  unreadable(slot, new ClusterException(Code.DAMAGED, "all replicas are lost")));
       context
           .loop()
           .onComplete(

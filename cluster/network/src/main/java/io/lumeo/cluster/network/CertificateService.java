@@ -83,7 +83,7 @@ public final class CertificateService implements RpcHandler {
     if (from.role() == PeerIdentity.Role.ADMIN && from.equals(request.peer())) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
-          "%s cannot revoke its own certificate; let another administrator join and do it"
+          "%s cannot revoke its own certificate; ask another administrator to revoke it"
               .formatted(from.id()));
     }
     return delegate

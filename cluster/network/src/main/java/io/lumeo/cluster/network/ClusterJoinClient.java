@@ -96,7 +96,8 @@ public final class ClusterJoinClient {
     } catch (IOException e) {
       throw new ClusterException(
           ClusterException.Code.UNREACHABLE,
-          "cannot join through %s: %s; check that it is a master of the cluster that the token is from"
+          ("cannot join through %s: %s; check that the address is a master of the cluster"
+              + " that issued the token")
               .formatted(address, RpcClientConnection.reason(e)));
     }
     return NodeCredentials.store(

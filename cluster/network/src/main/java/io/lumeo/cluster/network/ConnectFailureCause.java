@@ -45,11 +45,11 @@ enum ConnectFailureCause {
           case PORT ->
               "check the port: the node must be running, with matching 'listen' and 'port'"
                   + " settings";
-          case FIREWALL -> "check the firewall: packets are dropped, or its machine is off";
+          case FIREWALL -> "check the firewall: packets are dropped, or the node's machine is off";
           case CLOCK -> "check the clock: certificates need the right date on both machines";
           case CERTIFICATE ->
-              "check the certificate: both nodes need a valid one from this cluster; a new"
-                  + " 'join_token' provides one";
+              "check the certificate: both nodes need a valid certificate from this"
+                  + " cluster; to get one, rejoin with a new 'join_token'";
         };
     return reason + "; " + hint;
   }

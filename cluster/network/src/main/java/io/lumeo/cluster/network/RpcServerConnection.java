@@ -109,7 +109,8 @@ final class RpcServerConnection {
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
-                  "to join again, move its directory away and use a new token from '{command}'"));
+                  "to join again, move the node's directory away and use a new token from"
+                      + " '{command}'"));
     }
     // Otherwise a renewal at a master unaware of a revocation would undo it.
     boolean claimsAnother =

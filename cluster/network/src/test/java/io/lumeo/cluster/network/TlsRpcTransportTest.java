@@ -225,7 +225,7 @@ class TlsRpcTransportTest {
     var failure =
         failureOf(
             gateway.call(address, new MasterRequest.ReleaseLease(new VolumeLease("v", 1)), HANG));
-    assertThat(failure).hasMessageContaining("a datanode listens there");
+    assertThat(failure).hasMessageContaining("a datanode listens at that address");
   }
 
   @Test

@@ -119,7 +119,7 @@ final class DatanodeBootstrap implements NodeHealthReporter {
         .forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
     metrics.gauges(
         "disk_snapshot_ticks_left",
-        "Remaining copy-on-write extent operations on the disk.",
+        "Number of copy-on-write extent operations that the disk can still perform.",
         "disk",
         ticks);
     metrics.gauge("wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);

@@ -35,7 +35,7 @@ public final class DirectoryLock implements Closeable {
     try {
       if (!tryLock(channel)) {
         throw new StorageException.Busy(
-            "%s is in use by another process (PID in %s); stop it first"
+            "%s is in use by another process (PID in %s); stop that process first"
                 .formatted(directory, directory.resolve("pid")));
       }
       return new DirectoryLock(

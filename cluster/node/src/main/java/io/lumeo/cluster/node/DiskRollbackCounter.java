@@ -200,7 +200,8 @@ final class DiskRollbackCounter implements Closeable {
       if (!failing) {
         LOG.log(
             Level.WARNING,
-            "cannot update the counter of {0}, so a rollback may go unnoticed: {1}",
+            "cannot update the rollback detection counter of {0}, so a rollback may go"
+                + " unnoticed: {1}",
             directory,
             e);
       }

@@ -63,7 +63,7 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
       LOG.log(
           Level.ERROR,
           "ignoring the backup in {0} because other masters started without it; stop all"
-              + " masters, clear their state and unpack it on each",
+              + " masters, clear their state and unpack the backup on each master",
           directory());
     }
   }
@@ -91,8 +91,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     }
     if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
       throw new StorageException.InvalidArgument(
-          ("%s was not a master when the backup was taken; delete %s so that it joins the"
-                  + " others after the restore")
+          ("%s was not a master when the backup was taken; delete %s so that this master"
+              + " joins the others after the restore")
               .formatted(configuration.id(), directory()));
     }
     consensus.bootstrap(raft, backup.masters());

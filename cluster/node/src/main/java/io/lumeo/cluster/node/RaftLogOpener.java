@@ -60,7 +60,7 @@ record RaftLogOpener(
       }
       LOG.log(
           Level.WARNING,
-          "{0} is rejoining the Raft group; delete {1} once it is a member",
+          "{0} is rejoining the Raft group; delete {1} once this master is a member",
           configuration.id(),
           consensus.quarantine(settings.directory()));
       return openLog(consensus);
@@ -124,12 +124,13 @@ record RaftLogOpener(
 
   private StorageException recoveryFailed(StorageException damage, String reason) {
     return new StorageException.Damaged(
-        ("%s, and %s cannot recover its state from other masters: %s; restart it when they"
-                + " have a quorum")
+        ("%s, and %s cannot recover its state from other masters: %s; restart it when the"
+            + " other masters have a quorum")
             .formatted(damage.getMessage(), configuration.id(), reason),
         RemedyAction.EXPLAIN_MASTER_EXPORT
             .of()
             .withInstruction(
-                "if most masters have lost their state, recover from a remaining one: {command}"));
+                "if most masters have lost their state, recover from a remaining master:"
+                    + " {command}"));
   }
 }

@@ -89,7 +89,8 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     if (mismatch >= 0) {
       target.fill((byte) 0);
       throw new ChecksumMismatchException(
-          "checksum mismatch in the 4 KiB at offset %d of %s; rewrite them from another replica"
+          ("checksum mismatch in the 4 KiB at offset %d of %s; rewrite the block from"
+              + " another replica")
               .formatted(
                   StoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
                   journal.file(StoreFileType.DATA).name()));

@@ -38,7 +38,7 @@ final class LogReplayer {
       StoreFile file, StoreFile log, StoreFileLabel logLabel, long logEnd) throws IOException {
     var label = file.readLabel();
     if (label.store() != logLabel.store()) {
-      throw file.damaged("it belongs to another store than the log");
+      throw file.damaged("it belongs to a different store than the log");
     }
     if (label.position() < logLabel.position()) {
       throw file.damaged(

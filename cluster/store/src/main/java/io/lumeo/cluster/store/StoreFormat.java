@@ -24,7 +24,7 @@ record StoreFormat(long capacityBytes, ExtentGeometry geometry, long logBytes) {
     long blocks = capacityBytes / block;
     if (blocks < 1 || blocks >= Integer.MAX_VALUE) {
       throw new StorageException.InvalidArgument(
-          "invalid store capacity of %d bytes: expected %d to %d"
+          "invalid store capacity of %d bytes: must be between %d and %d bytes"
               .formatted(capacityBytes, block, (Integer.MAX_VALUE - 1L) * block));
     }
     long logMebibytes = Math.clamp((capacityBytes / 64) >> 20, 16, 128);

@@ -41,7 +41,7 @@ final class StoreHealth {
 
   private StorageException.Failed stoppedError(Throwable cause) {
     return new StorageException.Failed(
-        "the store %s has stopped (%s); check its disk and open it again"
+        "the store %s has stopped (%s); check its disk and open the store again"
             .formatted(name, cause.getMessage()),
         cause);
   }

@@ -131,7 +131,7 @@ class StoreDamageTest {
     assertThatThrownBy(
             SimulatedStoreFiles.formatted(8).with(part, SimulatedStoreFiles.formatted(8))::open)
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("another store");
+        .hasMessageContaining("a different store");
   }
 
   @Test

@@ -38,7 +38,9 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
               RemedyAction.EXPLAIN_MASTER_EXPORT
                   .of()
                   .withInstruction(
-                      "Start any masters that are stopped, and check the network. If most have lost their directories, recover from a remaining one: {command}")));
+                      "Start any masters that are stopped, and check the network. If most"
+                          + " have lost their directories, recover from a remaining master:"
+                          + " {command}")));
     } else if (status.haltReason().isPresent()) {
       found.problems.add(StatusAlertMapper.alertOf(status.haltReason().orElseThrow()));
     } else {
@@ -152,8 +154,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
                 node,
                 "%s has 'wal_sync_mode' set to 'async'".formatted(node),
                 Remedy.manual(
-                    "Set it to 'sync' and restart the datanode, unless the volumes can be"
-                        + " recreated.")));
+                    "Set 'wal_sync_mode' to 'sync' and restart the datanode, unless the"
+                        + " volumes can be recreated.")));
       }
     }
     if (!status.stale()) {
@@ -221,8 +223,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
           ProblemCode.REPLICA_DAMAGED,
           ClusterInventoryMapper.POOL,
           "%d replicas have damaged blocks".formatted(healing.damaged()),
-          "If they are not repaired automatically, no replica has those blocks; restore"
-              + " the volume from a backup.");
+          "If the blocks are not repaired automatically, no replica has an intact copy;"
+              + " restore the volume from a backup.");
     }
   }
 

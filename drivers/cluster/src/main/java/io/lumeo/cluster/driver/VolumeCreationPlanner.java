@@ -51,7 +51,7 @@ record VolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuild
     for (var change : changes) {
       if (change.store() != null) {
         throw new StorageSystemException.Unsupported(
-            "cluster snapshots are thin and need no store; omit the store size");
+            "cluster snapshots are thin and need no copy-on-write store; omit the store size");
       }
 
       var origin = volumes.get(change.volume());

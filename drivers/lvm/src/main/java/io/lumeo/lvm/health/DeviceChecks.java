@@ -130,8 +130,8 @@ record DeviceChecks(HealthCheckContext host, ProblemCollector problems) {
               "%s is the same physical volume as %s, which LVM uses"
                   .formatted(subject, pathOf(detail)),
               "pvs --duplicates -o+pv_uuid",
-              "If they are paths to one disk, configure multipath. If one is a copy,"
-                  + " detach it or give it a new UUID; see vgimportclone(8).");
+              "If both devices are paths to one disk, configure multipath. If one is a"
+                  + " copy, detach it or give it a new UUID; see vgimportclone(8).");
       case SHRUNK ->
           add(
               ProblemCode.DEVICE_SHRUNK,

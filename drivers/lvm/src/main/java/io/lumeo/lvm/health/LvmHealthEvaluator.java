@@ -42,7 +42,8 @@ public final class LvmHealthEvaluator {
           RemedyAction.MAINTAIN_LVM
               .of("metadata", name)
               .withInstruction(
-                  "reattach them and run `{command}`; do not remove them from the volume group"),
+                  "reattach the devices and run `{command}`; do not remove them from the"
+                      + " volume group"),
           RemedyAction.RUN_PROGRAM
               .of("lvmdevices --check")
               .withInstruction(
@@ -163,7 +164,7 @@ public final class LvmHealthEvaluator {
       return new HealthStatus(
           State.FAILED,
           "the merge %s %s has failed".formatted(volume.isClassicSnapshot() ? "of" : "into", name),
-          Remedy.manual("check the kernel log before writing to it"));
+          Remedy.manual("check the kernel log before writing to the volume"));
     }
     if (status instanceof DmTargetStatus.InvalidSnapshot
         || (status instanceof DmTargetStatus.Snapshot store
@@ -281,6 +282,6 @@ public final class LvmHealthEvaluator {
                     + " and clears the flag"),
         RemedyAction.REPAIR_LVM_POOL
             .of(name)
-            .withInstruction("only if that fails, run `{command}`"));
+            .withInstruction("only if the check fails, run `{command}`"));
   }
 }

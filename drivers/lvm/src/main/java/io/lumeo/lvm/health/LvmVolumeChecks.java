@@ -44,7 +44,7 @@ record LvmVolumeChecks(HealthCheckContext host, ProblemCollector problems) {
           ProblemCode.REPAIR_COPY_KEPT,
           volume,
           "%s holds old pool metadata from before a repair".formatted(name),
-          List.of(manual("Then remove it; see lvremove(8).")));
+          List.of(manual("Then remove the old metadata volume; see lvremove(8).")));
     }
   }
 

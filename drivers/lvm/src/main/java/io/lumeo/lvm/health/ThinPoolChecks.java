@@ -50,8 +50,8 @@ record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
           reason,
           List.of(
               manual(
-                  "Activate one of its volumes to start the pool. If that fails, see \"A"
-                      + " pool's metadata is damaged\" in the troubleshooting guide.")));
+                  "Activate one of the pool's volumes to start the pool. If that fails,"
+                      + " see \"A pool's metadata is damaged\" in the troubleshooting guide.")));
     } else if (isMarked
         && (state == HealthStatus.State.DEGRADED || state == HealthStatus.State.READ_ONLY)) {
       problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
@@ -155,8 +155,8 @@ record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
           List.of(
               host.diagnosticCommand("pgrep -a thin_"),
               manual(
-                  "If no process is reading it, send release_metadata_snap to the pool;"
-                      + " see dmsetup(8).")));
+                  "If no process is reading the metadata snapshot, send"
+                      + " release_metadata_snap to the pool; see dmsetup(8).")));
     }
   }
 

@@ -37,8 +37,8 @@ record VolumeGroupChecks(HealthCheckContext host, ProblemCollector problems) {
           List.of(
               host.diagnosticCommand("vgs --foreign -o+vg_exported,vg_systemid"),
               manual(
-                  "To use it here, export it on its owning host and import it on this one;"
-                      + " see vgimport(8).")));
+                  "To use the volume group here, export it on its owning host and import"
+                      + " it on this host; see vgimport(8).")));
       problems.exempt(ProblemCode.GROUP_CANNOT_EXTEND, group.uuid());
     }
   }

@@ -105,8 +105,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var snapshots = context.classicSnapshotsOf(origin);
     if (snapshots.size() >= MANY_CLASSIC_SNAPSHOTS) {
       builder.note(
-          "%s already has %d classic snapshots; each one adds a copy to the first write of"
-              + " a block",
+          "%s already has %d classic snapshots; the first write to a block copies it once"
+              + " for each snapshot",
           origin.fullName(), snapshots.size());
     }
     if (!change.active()) {
@@ -114,7 +114,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     warnIfAmbiguousAtBoot(context, builder, origin);
     if (extents == store.maxExtents()) {
-      builder.note("the store holds all of the origin, so it cannot overflow");
+      builder.note("the store can hold all of the origin, so it cannot overflow");
     }
     return builder
         .require("%s has %s free for the store", context.groupName(), context.formatSize(extents))
@@ -126,7 +126,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             "%s: %d extents (%s) taken for its store",
             context.groupName(), extents, context.formatSize(extents))
         .note(
-            "while it exists, %s can be extended only when inactive; if its store fills, the snapshot is lost",
+            "while the snapshot exists, %s can be extended only when inactive; if the"
+                + " store fills, the snapshot is lost",
             origin.fullName())
         .build();
   }
@@ -139,7 +140,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (reference != null) {
       builder.note(
           "%s will also match the snapshot, which may be used instead of %s at boot;"
-              + " replace it with %s",
+              + " replace that reference with %s",
           reference, origin.fullName(), context.device(origin.name()));
     }
   }

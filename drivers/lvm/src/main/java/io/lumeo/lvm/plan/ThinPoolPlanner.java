@@ -284,8 +284,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireNoPriorRepair(context, pool);
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
-          ("%s has no spare large enough to repair the metadata of %s; free enough space in"
-                  + " the volume group and run: lvconvert --repair %s")
+          ("%s has no spare metadata volume large enough to repair the metadata of %s; free"
+              + " enough space in the volume group and run: lvconvert --repair %s")
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;

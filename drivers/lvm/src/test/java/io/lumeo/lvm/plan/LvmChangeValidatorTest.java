@@ -564,7 +564,7 @@ class LvmChangeValidatorTest {
     guard(
         "aPoolWithoutSpareIsNotRepaired",
         Refused.class,
-        "no spare large enough",
+        "no spare metadata volume large enough",
         h -> {
           var p = h.pool("p", 100);
           p.active = false;

@@ -129,7 +129,7 @@ final class MetadataChecker {
     long blocks = PoolMetadata.usableBlocks(device);
     if (claimed < 1 || claimed > TransactionManager.MAX_BLOCKS) {
       addProblem(
-          "the metadata space map has an invalid size of %d blocks: expected 1 to %d"
+          "the metadata space map has an invalid size of %d blocks: must be between 1 and %d"
               .formatted(claimed, TransactionManager.MAX_BLOCKS));
       return blocks;
     }

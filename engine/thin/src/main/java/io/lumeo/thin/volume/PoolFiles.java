@@ -57,7 +57,7 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
             "cannot open %s: no such file, although the pool's data file exists".formatted(file),
             RemedyAction.RESTORE_POOL
                 .of()
-                .withInstruction("put it back, or restore it from a dump with '{command}'"));
+                .withInstruction("put the file back, or restore it from a dump with '{command}'"));
       }
       throw new StorageException.NotFound(
           "cannot open %s: no such file; check the path".formatted(file));

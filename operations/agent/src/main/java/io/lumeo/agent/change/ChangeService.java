@@ -526,7 +526,7 @@ public final class ChangeService {
     var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
     return shortage.isPresent()
         ? new StorageSystemException.OutOfSpace(
-            refusal + shortage.get() + "; free some space there", 0)
+            refusal + shortage.get() + "; free some space on that disk", 0)
         : new StorageSystemException.Refused(refusal + e.getMessage());
   }
 

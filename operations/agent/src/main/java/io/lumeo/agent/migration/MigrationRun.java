@@ -203,7 +203,8 @@ public record MigrationRun(
       throws StorageSystemException {
     if (fenced.isPresent()) {
       throw new StorageSystemException.Unreachable(
-          "%s; the new volume may be in use there. If it is not, rename %s and cancel again"
+          ("%s; the new volume may be in use on the target. If it is not, rename %s and"
+              + " cancel again")
               .formatted(failure.getMessage(), fenced.get().name()),
           failure);
     }
@@ -221,7 +222,7 @@ public record MigrationRun(
   // --- steps that a cutover shares
 
   String goneSince() {
-    return "%s has moved to %s, and that volume was moved or deleted since"
+    return "%s has moved to %s, and that volume has since been moved or deleted"
         .formatted(migration.source().name(), migration.destination());
   }
 

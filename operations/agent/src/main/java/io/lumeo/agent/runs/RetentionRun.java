@@ -92,7 +92,7 @@ public final class RetentionRun {
     var report = new RunReport();
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
-        report.add(snapshot.name(), delete(inventory, snapshot, "its policy is gone"));
+        report.add(snapshot.name(), delete(inventory, snapshot, "its policy no longer exists"));
       } else if (snapshot.states().contains(RetentionCandidate.State.MODIFIED)) {
         report.add(
             snapshot.name(),

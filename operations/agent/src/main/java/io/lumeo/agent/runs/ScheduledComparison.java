@@ -40,7 +40,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
     }
     for (var run : context.history().inProgress(context.name())) {
       if (run.task().equals(task())) {
-        context.end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
+        context.end(run, RunRecord.Result.INTERRUPTED, "the comparison was interrupted");
       }
     }
     var due = context.beginDue(task(), policy.actor(), timetable.of(settings.id()));

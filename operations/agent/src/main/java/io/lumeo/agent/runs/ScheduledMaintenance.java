@@ -71,7 +71,7 @@ public final class ScheduledMaintenance {
                   context.intent("agent", "run.interrupted", run.task().toString()),
                   AuditResult.FAILED,
                   "the run of %s was interrupted".formatted(run.scheduledAt()));
-          context.end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
+          context.end(run, RunRecord.Result.INTERRUPTED, "the run was interrupted");
         }
         case SNAPSHOT, RETENTION, COPY, COMPARISON -> {
           // SnapshotScheduler and Replicator handle these.

@@ -186,7 +186,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     checkReadable(to.host());
     if (named.pool().equals(to.pool().uuid())) {
       throw new Refused(
-          "%s is in that pool itself; name the pool that holds its copies".formatted(name));
+          "%s is in that pool itself; specify the pool that holds its copies".formatted(name));
     }
     var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
     var comparer = new SnapshotCopyComparer(from.system(), to.host().system(), applier());
@@ -292,7 +292,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     if (host.throughHelper()) {
       throw new Refused(
           ("cannot read the volumes of %s: this process is not root, and the root helper"
-                  + " does not expose volume contents; run it as root, or connect by ssh")
+              + " does not expose volume contents; run the command as root, or connect by ssh")
               .formatted(host.name()));
     }
   }

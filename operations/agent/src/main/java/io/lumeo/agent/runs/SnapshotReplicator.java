@@ -123,7 +123,7 @@ public final class SnapshotReplicator {
         for (var holder : VolumeSelection.facts(snapshot).holds()) {
           if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
             release(
-                snapshot, holder, "policy %s is no longer copied there".formatted(run.policy()));
+                snapshot, holder, "policy %s is no longer copied to that target".formatted(run.policy()));
           }
         }
       }
@@ -437,7 +437,8 @@ public final class SnapshotReplicator {
           .findFirst()
           .ifPresent(classic ->
               reasons.add(
-                  "%s is a classic snapshot, and only thin ones can be copied: leave its volume out of this policy"
+                  ("%s is a classic snapshot, and only thin snapshots can be copied; leave"
+                      + " its volume out of this policy")
                       .formatted(here.nameOf(classic))));
       var reason = reasons.isEmpty() ? null : String.join("; ", reasons);
       context.report(ProblemCode.COPY_FAILED, copies.id(), reason);

@@ -150,7 +150,7 @@ public final class SnapshotScheduler {
             }
           }
         } else {
-          end(run, RunRecord.Result.FAILED, "it was interrupted, and its policy is gone");
+          end(run, RunRecord.Result.FAILED, "the run was interrupted, and its policy no longer exists");
         }
         any = true;
       }
@@ -178,7 +178,7 @@ public final class SnapshotScheduler {
     end(
         run,
         RunRecord.Result.FAILED,
-        "it was interrupted, and it is too late to resume"
+        "the run was interrupted, and it is too late to resume"
             + (released.contains(run) ? "" : "; a post-snapshot hook failed"));
   }
 

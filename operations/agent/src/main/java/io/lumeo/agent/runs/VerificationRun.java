@@ -190,7 +190,9 @@ public final class VerificationRun {
             new CheckOutcome(
                 "compare with " + witness.name(),
                 false,
-                "that snapshot has a file system, a partition table or another signature, and this one has lost it; if the volume was wiped on purpose, delete its earlier snapshots"));
+                "the earlier snapshot has a file system, a partition table or another"
+                    + " signature, but this snapshot has lost it; if the volume was wiped on"
+                    + " purpose, delete its earlier snapshots"));
       }
     }
     return Optional.empty();

@@ -276,7 +276,7 @@ class VolumeMigrationTest {
 
         assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
       }
-      assertThat(run().cancel()).first().asString().endsWith("moved or deleted since");
+      assertThat(run().cancel()).first().asString().endsWith("has since been moved or deleted");
       assertThat(names(near)).containsExactlyInAnyOrder("home-moved-abc123", "home-last-abc123");
       tried++;
     }
@@ -478,7 +478,7 @@ class VolumeMigrationTest {
   void withoutTheTargetOnlyAVolumeThatIsNotFencedIsGivenUp() throws Exception {
     assertThat(isKilledAt(3)).isTrue();
     far.unreliable(new Random(1), 1, Set.of(InMemoryStorageSystem.InjectedFault.IS_NOT_REACHED));
-    assertThatThrownBy(() -> run().cancel()).hasMessageContaining("may be in use there");
+    assertThatThrownBy(() -> run().cancel()).hasMessageContaining("may be in use on the target");
 
     near.apply(near.plan(new Change.Rename(home, "home")), ProgressMonitor.none());
 

@@ -176,7 +176,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is inaccessible
 
     assertThatThrownBy(() -> migrator().finish(endpoints, Optional.empty(), Duration.ZERO, _ -> {}))
-        .hasMessageContainingAll("has moved to far:vg/home", id, "finish again");
+        .hasMessageContainingAll("has moved to far:vg/home", id, "finish the migration again");
 
     var back =
         new VolumeMigrator.Target(

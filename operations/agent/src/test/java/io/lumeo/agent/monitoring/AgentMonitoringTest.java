@@ -377,7 +377,7 @@ class AgentMonitoringTest {
           .singleElement()
           .asString()
           .contains("vg0/thin metadata on db1 could not be extended")
-          .contains("continues to fill up. Reason: because the test wants it.")
+          .contains("continues to shrink. Reason: because the test wants it.")
           .contains("Thin pool vg0/thin on db1 relies on LVM auto-extend, which is not active")
           .contains("The audit log is corrupt")
           .contains("Policy p could not remove its expired snapshots on db1")

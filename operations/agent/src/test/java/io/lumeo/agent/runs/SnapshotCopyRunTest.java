@@ -199,7 +199,7 @@ class SnapshotCopyRunTest {
     var throughHelper = job(AgentFixture.host(alpha), monday, helped);
     assertThatThrownBy(() -> run().dryRun(throughHelper))
         .hasMessageContaining("cannot read the volumes of backup")
-        .hasMessageContaining("run it as root, or connect by ssh");
+        .hasMessageContaining("run the command as root, or connect by ssh");
     assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
         .isInstanceOf(StorageSystemException.Refused.class);
     assertThat(place.results("snapshot.copy"))

@@ -281,7 +281,7 @@ class SnapshotReplicatorTest {
         .singleElement()
         .extracting(Problem::detail)
         .asString()
-        .startsWith("vg0/huge-p-20260302T023000Z is a classic snapshot, and only thin ones")
+        .startsWith("vg0/huge-p-20260302T023000Z is a classic snapshot, and only thin snapshots")
         .endsWith("leave its volume out of this policy");
   }
 
@@ -301,7 +301,7 @@ class SnapshotReplicatorTest {
     assertThat(half()).isEmpty();
     assertThat(copies()).as("copies are for a person to delete").hasSize(1);
     assertThat(place.records("snapshot.release").getFirst().entry().reason())
-        .contains("is no longer held by p.on.backup: policy p is no longer copied there");
+        .contains("is no longer held by p.on.backup: policy p is no longer copied to that target");
     assertThat(RetentionRun.orphanedSnapshots(backup.contents(), configuration.policyIds()))
         .containsOnlyKeys(ID);
     assertThat(place.problems().all()).isEmpty();

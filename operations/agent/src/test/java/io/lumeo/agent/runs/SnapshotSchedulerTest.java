@@ -1211,7 +1211,7 @@ class SnapshotSchedulerTest {
                 .end()
                 .orElseThrow()
                 .detail())
-        .contains("its policy is gone");
+        .contains("its policy no longer exists");
   }
 
   @Test

@@ -31,7 +31,7 @@ public enum Metric {
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),
   THIN_POOL_VIRTUAL_BYTES(
       "host vg pool scope",
-      "Sum of the sizes of the pool's volumes, with snapshots (all) or without."),
+      "Total size of the pool's volumes. Scope 'all' includes snapshots."),
   THIN_POOL_STATE("host vg pool state", "1 for the state the pool is in, 0 for the others."),
   THIN_POOL_AUTOEXTEND_MISCONFIGURED(
       "host vg pool",
@@ -81,7 +81,7 @@ public enum Metric {
       "host policy", "Time of the policy's last fully successful run."),
   POLICY_OVERDUE(
       "host policy",
-      "1 if the last successful run is older than 1.5 periods plus the grace period."),
+      "1 if the last successful run is older than 1.5 schedule intervals plus the grace period."),
   POLICY_VOLUMES("policy", "Volumes that the policy selects, on all hosts together."),
   GROWTH_RULE_OBJECTS("rule", "Pools and volumes that the growth rule selects, across all hosts."),
   POLICY_FAILED("host policy", "1 if the policy's last run failed fully or partly."),
@@ -91,13 +91,14 @@ public enum Metric {
   POLICY_RUNS_TOTAL(Type.COUNTER, "host policy result", "Runs of the policy."),
   CLEANUP_FAILED("host policy", "1 if expired snapshots could not be removed."),
   VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS(
-      "host policy", "When a snapshot of the policy was last verified, or the policy began."),
+      "host policy", "Time of the policy's last snapshot verification. Before the first one, the time"
+          + " the policy started."),
   VERIFICATION_FAILED(
       "host policy", "1 if the last verification failed; unverifiable snapshots do not count."),
   COPIED_UP_TO_TIMESTAMP_SECONDS(
       "host policy target",
-      "Time up to which the policy's snapshots are replicated to the target, or when"
-          + " replication started."),
+      "Time up to which the policy's snapshots are replicated to the target. Before the"
+          + " first copy, the time replication started."),
   COPY_FAILED(
       "host policy target",
       "1 as long as a snapshot of the policy cannot be copied to the target."),

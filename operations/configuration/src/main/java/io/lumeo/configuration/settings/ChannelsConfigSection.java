@@ -121,7 +121,7 @@ public final class ChannelsConfigSection {
             "retries",
             ConfigTypes.integer(0, 20),
             "11",
-            "the number of retries, with backoff; 11 take about three hours");
+            "the number of retries, with backoff; 11 retries take about three hours");
   }
 
   private static int port(ConfigValues values) {

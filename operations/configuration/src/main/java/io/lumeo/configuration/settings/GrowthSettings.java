@@ -37,7 +37,7 @@ public record GrowthSettings(
       ConfigSection.of(
               MetadataGrowth.class,
               "metadataGrowth",
-              "Auto-extend settings for pool metadata and its spare")
+              "Auto-extend settings for pool metadata and its spare volume")
           .withDefault(
               "threshold",
               ConfigTypes.percentage(1, 99),
@@ -65,7 +65,7 @@ public record GrowthSettings(
           .optional(
               "store",
               ConfigTypes.PATH_GLOB,
-              "the classic snapshots whose stores to extend: vg0/home-snap*")
+              "the classic snapshots to extend: vg0/home-snap*")
           .withDefault(
               "fileSystem",
               ConfigTypes.oneOf(FileSystemAction.class),
@@ -79,7 +79,8 @@ public record GrowthSettings(
               "mode",
               ConfigTypes.oneOf(Mode.class),
               "managed",
-              "managed: Lumeo extends; delegate: LVM extends, using this threshold and step")
+              "who performs the extension: Lumeo (managed) or LVM (delegate); both use"
+                  + " this threshold and step")
           .optional(
               "threshold",
               ConfigTypes.percentage(1, 99),
@@ -101,12 +102,13 @@ public record GrowthSettings(
               "leadTime",
               ConfigTypes.DURATION,
               "1h",
-              "extend below the threshold if space is forecast to run out within this time")
+              "extend before the threshold is reached if space is forecast to run out"
+                  + " within this time")
           .list(
               "spareDevices",
               ConfigTypes.PATH.map(Path::toString),
               "devices that may be added to the volume group when it is out of space")
-          .optional("metadata", METADATA, "auto-extend settings for pool metadata and its spare")
+          .optional("metadata", METADATA, "auto-extend settings for pool metadata and its spare volume")
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)
@@ -163,10 +165,10 @@ public record GrowthSettings(
     if (!values.has("volume")) {
       values.forbid(
           List.of("fileSystem", "mountPoint"),
-          "only volumes have a file system; use it together with 'volume'");
+          "only volumes have a file system; use this key together with 'volume'");
     }
     if (!values.has("pool") && values.has("metadata")) {
-      values.addError("metadata", "only pools have metadata; use it together with 'pool'");
+      values.addError("metadata", "only pools have metadata; use this key together with 'pool'");
     }
   }
 

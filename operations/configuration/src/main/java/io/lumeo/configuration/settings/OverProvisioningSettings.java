@@ -14,14 +14,14 @@ public record OverProvisioningSettings(int provisionedPercent, int freePercent, 
               "provisioned",
               ConfigTypes.percentage(100, 9999),
               "200%",
-              "the maximum total volume size, excluding snapshots, relative to the size"
-                  + " that the pool can be extended to")
+              "the maximum total size of a pool's volumes, as a percentage of the pool's"
+                  + " largest possible size; snapshots are not counted")
           .withDefault(
               "free",
               ConfigTypes.percentage(0, 100),
               "20%",
-              "the minimum free space of a pool; one day's forecast growth applies if it"
-                  + " is larger")
+              "the minimum free space of a pool; raised automatically to cover one day of"
+                  + " forecast growth")
           .withDefault(
               "action",
               ConfigTypes.oneOf(Action.class),

@@ -98,7 +98,8 @@ public record PolicySettings(
           .secret(
               "ping",
               ConfigTypes.SECRET_URL,
-              "a dead man's switch URL, called on each run",
+              "a URL that is pinged on each run, so that an external monitor can detect"
+                  + " missed runs",
               "a file containing the ping URL")
           .computed("overProvisioning", _ -> OverProvisioningSettings.defaults())
           .computed("retention", PolicySettings::retentionOf)

@@ -58,8 +58,8 @@ public record ServerSettings(
               "nbd",
               NBD,
               "unix",
-              "the NBD listener: none, unix, or a loopback address (unauthenticated) in"
-                  + " addition to the socket")
+              "the NBD listener: none, unix, or a loopback address; an address adds"
+                  + " unauthenticated TCP access alongside the Unix socket")
           .optional(
               "socket",
               ConfigTypes.PATH,

@@ -49,7 +49,7 @@ public record HealthCheckReport(
         others.add(
             problem.withRemedies(
                 List.of(
-                    manual("A Lumeo growth rule covers it, but no running agent was detected."),
+                    manual("A Lumeo growth rule applies, but no running agent was detected."),
                     manual("Start the lumeo-agent service."),
                     inspect("systemctl status lumeo-agent"))));
       }

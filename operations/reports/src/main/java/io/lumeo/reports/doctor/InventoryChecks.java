@@ -102,7 +102,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
           "%s is a temporary clone from a verification".formatted(name(volume)),
           List.of(
               advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
-              manual("Resume the plan listed for it; a running agent does this automatically.")));
+              manual("Resume the clone's unfinished plan; a running agent does this automatically.")));
     }
   }
 

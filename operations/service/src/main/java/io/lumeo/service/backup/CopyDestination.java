@@ -75,12 +75,12 @@ public record CopyDestination(String system, Optional<String> pool) {
       return new CopyDestination(name, Optional.empty());
     }
     throw new StorageException.NotFound(
-        "system '%1$s' is not configured; use ./%1$s for a directory, or %2$s"
+        "system '%1$s' is not configured; if you meant a directory, write ./%1$s; %2$s"
             .formatted(
                 name,
                 name.contains("/")
-                    ? "local:%s for a local thin pool".formatted(name)
-                    : "%s: for an SSH host".formatted(name)));
+                    ? "if you meant a local thin pool, write local:%s".formatted(name)
+                    : "if you meant an SSH host, write '%s:'".formatted(name)));
   }
 
   /// Whether the target is a directory that needs a new pool.

@@ -255,7 +255,7 @@ public record ClusterFileService(SelectedCluster cluster) {
             cluster.remedy(
                 RemedyAction.MOUNT_DIRECTORY,
                 it,
-                "specify one of its files, or mount it to copy them all: {command}"));
+                "specify one of its files, or mount the directory to copy all files: {command}"));
     return FileNameResolver.file(files, name);
   }
 

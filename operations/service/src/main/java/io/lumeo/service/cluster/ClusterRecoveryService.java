@@ -205,7 +205,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   private static String describeLoss(RestoreReport report, String id)
       throws StorageSystemException {
     if (report.staleDatanodes().contains(id)) {
-      return "all replicas on %s will be deleted, including those newer than the cluster's"
+      return ("all replicas on %s will be deleted, including any that are newer than the"
+          + " cluster's data")
           .formatted(id);
     }
     if (report.heldSegments().contains(id)) {

@@ -113,10 +113,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
         RemedyAction.IMPORT_CONFIG
             .of()
             .withInstruction(
-                ("specify one with --config ('%s' creates one in the pool directory, such"
-                        + " as lumeo-data/lumeo.yaml), or create one: start with 'hosts: [%s]' and"
-                        + " see lumeo.example.yaml, or import an lvm-autoscaler configuration with"
-                        + " '{command}'")
+                ("specify a file with --config ('%s' creates one in the pool directory,"
+                    + " such as lumeo-data/lumeo.yaml); to write your own, start with 'hosts:"
+                    + " [%s]' and see lumeo.example.yaml; or import an lvm-autoscaler"
+                    + " configuration with '{command}'")
                     .formatted(RemedyAction.SERVE_POOL.of().command(), host)));
   }
 

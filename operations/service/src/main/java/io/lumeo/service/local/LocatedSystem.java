@@ -148,7 +148,7 @@ public record LocatedSystem(
             server.nbdSocket() == null && server.nbdPort() == null
                 ? "its server was started with --nbd none; restart it with --nbd unix"
                 : "its server reports no address while the pool has only snapshots;"
-                    + " clone one or create a volume");
+                    + " clone a snapshot or create a volume");
   }
 
   public VolumeNameResolver names(Inventory inventory) {

@@ -123,7 +123,7 @@ public final class ForecastService implements AutoCloseable {
     var hosts = measured(polled);
     if (months < 1 || months > MAX_MONTHS) {
       throw new StorageException.InvalidArgument(
-          "invalid number of months %d: expected 1 to %d".formatted(months, MAX_MONTHS));
+          "invalid number of months %d: must be between 1 and %d".formatted(months, MAX_MONTHS));
     }
     var day = context.now().plus(MONTH.multipliedBy(months));
     var lines = new ArrayList<CapacityPlanRow>();

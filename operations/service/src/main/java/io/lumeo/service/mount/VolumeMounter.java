@@ -253,7 +253,8 @@ final class VolumeMounter {
       var found = probe.output().lines().findFirst().orElse("");
       if (found.equals(FileSystemInfo.ENCRYPTED)) {
         throw new StorageException.InvalidArgument(
-            "'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and mount that"
+            ("'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and"
+                + " mount the unlocked device")
                 .formatted(request.name()));
       }
       if (found.equals("gpt") || found.equals("dos")) {
@@ -270,7 +271,7 @@ final class VolumeMounter {
     }
     if (request.readOnly()) {
       throw new StorageException.ReadOnly(
-          "'%s' has no file system and is read-only; create one on a writable volume"
+          "'%s' has no file system and is read-only; create the file system on a writable volume"
               .formatted(request.name()));
     }
     if (wanted == null) {

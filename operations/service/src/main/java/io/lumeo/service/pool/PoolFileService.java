@@ -255,7 +255,7 @@ public record PoolFileService(LocalServiceContext context, PoolLocation pool) {
     var server = RunningServer.find(directory);
     if (server.isPresent()) {
       throw new StorageException.Busy(
-          "%s is served by process %d; stop it to %s the pool"
+          "%s is served by process %d; stop that process to %s the pool"
               .formatted(directory, server.get().pid(), verb));
     }
   }

@@ -140,7 +140,7 @@ class CommonLvmLayoutsIT {
     assertThat(type("lumeo snapshot create vg/data new --store 4M --dry-run"))
         .contains(
             "LABEL=data in /etc/fstab will also match the snapshot",
-            "replace it with /dev/vg/data");
+            "replace that reference with /dev/vg/data");
     assertThat(doctor()).contains("ambiguous-at-boot");
   }
 

@@ -164,7 +164,8 @@ class MountIT {
     lumeo.run("snapshot", "create", "v", "s").expectSuccess();
     assertThat(lumeo.run("volume", "mount", "s", mountPoint).expectExit(13).stderr())
         .isEqualTo(
-            "lumeo: 's' has no file system and is read-only; create one on a writable volume\n");
+            "lumeo: 's' has no file system and is read-only; create the file system on a"
+                + " writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
     assertThat(served.resolve("mounts")).doesNotExist();

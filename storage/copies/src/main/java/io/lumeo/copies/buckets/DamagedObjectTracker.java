@@ -58,7 +58,8 @@ record DamagedObjectTracker(ObjectStore store, String prefix) {
               .formatted(store.name(), key, problem));
     } catch (StorageSystemException failure) {
       return new Damaged(
-          "%s/%s %s; a backup repairs it only after you remove that object or verify with write access, since the damage could not be recorded: %s"
+          ("%s/%s %s; to let the next backup repair it, remove that object or verify with"
+              + " write access; the damage could not be recorded: %s")
               .formatted(store.name(), key, problem, failure.getMessage()),
           failure);
     }

@@ -325,7 +325,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
       case "SignatureDoesNotMatch" -> new Denied(message + "check AWS_SECRET_ACCESS_KEY");
       case "ExpiredToken", "InvalidToken" ->
           new Denied(message + "renew AWS_SESSION_TOKEN and its key");
-      case "RequestTimeTooSkewed" -> new Denied(message + "set this machine's clock");
+      case "RequestTimeTooSkewed" -> new Denied(message + "correct this machine's clock");
       case "AccessDenied" ->
           new Denied(message + "use a key that has this permission for the prefix");
       case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed" ->

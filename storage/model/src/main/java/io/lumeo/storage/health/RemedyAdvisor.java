@@ -349,7 +349,7 @@ public final class RemedyAdvisor {
       return List.of(
           Remedy.manual(
               ("Lumeo did not create %s; if it is no longer needed, remove it with the tool"
-                      + " that did.")
+                  + " that created it.")
                   .formatted(inventory.nameOf(volume))));
     }
     var purge = new Change.Purge(volume.uuid());
@@ -446,7 +446,8 @@ public final class RemedyAdvisor {
     if (fits * unit < currentBytes + neededBytes) {
       advice.add(
           Remedy.manual(
-              "No larger size is possible now, and usage stays near or above the threshold; free or add space too."));
+              "No larger size is possible now, and usage will stay near or above the"
+                  + " threshold. Also free or add space."));
     }
     return List.copyOf(advice);
   }

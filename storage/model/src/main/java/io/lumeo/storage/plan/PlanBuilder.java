@@ -412,7 +412,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     return change.remove().isEmpty()
         ? retag("hold '%s' for %s".formatted(name, holder), volume, tags)
             .expect("'%s' is held by %s", name, holder)
-        : retag("release '%s' for %s".formatted(name, holder), volume, tags)
+        : retag("release the hold on '%s' by %s".formatted(name, holder), volume, tags)
             .expect("'%s' is released by %s", name, holder);
   }
 
@@ -433,7 +433,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throws StorageSystemException {
     checkName(name, renamed);
     var advice =
-        VolumeTags.isInTrash(tags) ? "rename that one first, then restore" : "choose another name";
+        VolumeTags.isInTrash(tags) ? "rename the existing one first, then restore" : "choose another name";
     var other = findConflict(name, owner, renamed);
     var storedName = name;
     if (owner != null) {

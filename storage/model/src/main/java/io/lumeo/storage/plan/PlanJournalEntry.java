@@ -56,7 +56,7 @@ public record PlanJournalEntry<S>(
     }
     if (version != VERSION) {
       throw new InvalidJsonException(
-          "it has version %d, not %d; finish it with the Lumeo version that started it"
+          "it has version %d, not %d; finish the plan with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
     var entry =

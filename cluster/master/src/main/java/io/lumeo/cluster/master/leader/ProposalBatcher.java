@@ -44,7 +44,7 @@ final class ProposalBatcher {
       return ClusterException.failure(
           Code.REFUSED,
           "a master still runs protocol %s, which does not support this change".formatted(oldest),
-          RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
+          RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish the upgrade with '{command}'"));
     }
     int bytes = MetadataCommandCodec.encode(command).length;
     if (bytes > MAX_BYTES) {

@@ -215,7 +215,8 @@ public final class ExtentOpener {
   /// Delays the reply, so that a gateway that retries immediately does not flood the log.
   private CompletableFuture<ExtentSlot> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
     var message =
-        "extent %d needs %d of its replicas on %s; writes wait until they are back or replaced"
+        ("extent %d needs %d of its replicas on %s; writes wait until those datanodes are"
+            + " back or replaced")
             .formatted(extent.pid(), minReplicas(key), String.join(", ", extent.located()));
     return term.sleep(term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> ClusterException.failure(Code.BUSY, message));

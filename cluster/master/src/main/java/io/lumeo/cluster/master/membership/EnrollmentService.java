@@ -26,7 +26,8 @@ public record EnrollmentService(LeaderTerm term) {
         && members().stream().anyMatch(member -> member.node().equals(peer.id()))) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
-          "master %s is still a member; remove it, which also revokes its certificate"
+          ("master %s is still a member; remove it from the cluster, which also revokes its"
+              + " certificate")
               .formatted(peer.id()));
     }
     return term.commit(new MetadataCommand.RevokePeer(peer)).thenApply(_ -> list(-1));

@@ -65,7 +65,7 @@ public final class MembershipManager {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
               ("master %s already exists at %s; choose another name and address, or remove"
-                      + " it first")
+                  + " the existing master first")
                   .formatted(member.node(), member.address()));
         }
       }
@@ -86,7 +86,7 @@ public final class MembershipManager {
       }
       if (members.isEmpty()) {
         return ClusterException.failure(
-            Code.REFUSED, node + " is the only master; add another first");
+            Code.REFUSED, node + " is the only master; add another master first");
       }
       if (!unreachable.isEmpty() && !masters.silent().contains(node)) {
         return ClusterException.failure(

@@ -38,8 +38,8 @@ record RepairBackoff(long nanos, @Nullable String reason, Set<String> avoid) {
         switch (code) {
           case NO_SPACE -> "datanode %s is full; delete snapshots, or add a disk or a datanode";
           case DAMAGED ->
-              "datanode %s found a block that is damaged in every replica; overwrite it or"
-                  + " restore the volume";
+              "datanode %s found a block that is damaged in every replica; overwrite the"
+                  + " block or restore the volume";
           default -> "cannot copy to datanode %s; check its log and its network";
         };
     return new RepairBackoff(nanos, reason.formatted(node), avoid);

@@ -148,7 +148,7 @@ public final class ReplicaMover {
     }
     return ClusterException.failure(
         unconfirmed.isEmpty() ? Code.STALE : Code.BUSY,
-        "the replica on %s is kept until the one on %s is up and healthy"
+        "the replica on %s is kept until the replica on %s is up and healthy"
             .formatted(node, String.join(", ", unconfirmed)));
   }
 }

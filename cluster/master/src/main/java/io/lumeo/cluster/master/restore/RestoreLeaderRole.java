@@ -172,8 +172,8 @@ public final class RestoreLeaderRole implements LeaderRole {
   private List<String> waitReasons() {
     if (backup == null) {
       return List.of(
-          ("master %s is the leader but has no backup; unpack it there too, and restart"
-                  + " that master")
+          ("master %s is the leader but has no backup; unpack the backup on that master"
+              + " too, and restart it")
               .formatted(term.log().status().self()));
     }
     var reasons = new ArrayList<>(duplicateDetector.problems().map(Problem::message).toList());

@@ -262,7 +262,7 @@ public final class FileChangeHandler {
     var row = upload(change.upload());
     if (change.number() < 1 || change.number() > MultipartUpload.MAX_PARTS) {
       throw invalid(
-          "invalid part number %d: expected 1 to %d"
+          "invalid part number %d: must be between 1 and %d"
               .formatted(change.number(), MultipartUpload.MAX_PARTS));
     }
     if (change.checksum().length() > MAX_CHECKSUM_LENGTH) {
@@ -332,7 +332,7 @@ public final class FileChangeHandler {
     for (var keep : List.of(rule.keepVersions(), rule.keepTrash())) {
       if (keep.isNegative() || keep.compareTo(DirectoryRule.FOREVER) > 0) {
         throw invalid(
-            "invalid retention period %s: expected 0 to %d days"
+            "invalid retention period %s: must be between 0 and %d days"
                 .formatted(keep, DirectoryRule.FOREVER.toDays()));
       }
     }
@@ -406,7 +406,7 @@ public final class FileChangeHandler {
               .formatted(files.versions.size()),
           RemedyAction.DELETE_FILES
               .of()
-              .withInstruction("permanently delete some with '{command}'"));
+              .withInstruction("permanently delete some files with '{command}'"));
     }
   }
 

@@ -33,7 +33,7 @@ final class SegmentChangeHandler {
     if (redundancy.replicas() < 1 || redundancy.replicas() > MAX_REPLICAS) {
       throw new ClusterException(
           Code.INVALID,
-          "invalid replica count %d for files: expected 1 to %d"
+          "invalid replica count %d for files: must be between 1 and %d"
               .formatted(redundancy.replicas(), MAX_REPLICAS));
     }
     if (redundancy.erasureCoding() != null) {

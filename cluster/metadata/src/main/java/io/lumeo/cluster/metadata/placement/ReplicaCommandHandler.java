@@ -117,7 +117,8 @@ public final class ReplicaCommandHandler {
         && !new StripeCommandHandler(tables).isReconstructible(extent)) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s holds the only current replica of extent %d; decommission it first, or delete the volume"
+          ("%s holds the only current replica of extent %d; decommission the datanode"
+              + " first, or delete the volume")
               .formatted(node.id(), extent.pid));
     }
     requireQuiescent(extent);

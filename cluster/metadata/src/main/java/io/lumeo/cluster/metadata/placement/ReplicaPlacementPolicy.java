@@ -133,7 +133,7 @@ public final class ReplicaPlacementPolicy {
     }
     if (others.isEmpty()) {
       return new PlacementResult.None(
-          "no other datanode is up and in service; bring one back, or add a datanode");
+          "no other datanode is up and in service; bring a datanode back, or add a datanode");
     }
     others.removeIf(node -> !tables.satisfiesAntiAffinity(node, extent));
     if (others.isEmpty()) {
@@ -203,11 +203,12 @@ public final class ReplicaPlacementPolicy {
                       + " the %d%% reserve; add a disk or a datanode, or delete volumes")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case THICK ->
-              ("no space to reserve all of %s outside the %d%% reserve; make it thin, or"
-                      + " add a disk or a datanode")
+              ("no space to reserve all of %s outside the %d%% reserve; use a thin volume,"
+                  + " or add a disk or a datanode")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case PINNED ->
-              "no space to pin all of %s in the performance tier; make it thin, or add a fast disk"
+              ("no space to pin all of %s in the performance tier; use a thin volume, or"
+                  + " add a fast disk")
                   .formatted(volume);
         });
   }
@@ -301,7 +302,7 @@ public final class ReplicaPlacementPolicy {
   private ClusterException tooFewInService(ClusterVolumeRow volume, int minReplicas) {
     return new ClusterException(
         Code.BUSY,
-        "%s needs %d datanodes up and in service, but has only %d; bring more back"
+        "%s needs %d datanodes up and in service, but has only %d; bring more datanodes back"
             .formatted(volume, minReplicas, inService()));
   }
 }

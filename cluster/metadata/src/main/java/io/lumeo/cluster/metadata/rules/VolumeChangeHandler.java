@@ -133,7 +133,7 @@ public final class VolumeChangeHandler {
       throw new ClusterException(
           Code.REFUSED,
           ("volumes and snapshots would have %d extents, but the masters support at most"
-                  + " %d; use a smaller size or delete some")
+              + " %d; use a smaller size or delete some volumes or snapshots")
               .formatted(after, limit));
     }
   }
@@ -254,8 +254,8 @@ public final class VolumeChangeHandler {
     var source = requireNotTrashed(change.snapshot());
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
-          ("cannot roll back %s to %s: not a snapshot of this volume or a related one;"
-                  + " clone it instead")
+          ("cannot roll back %s to %s: not a snapshot of this volume or a related volume;"
+              + " clone it instead")
               .formatted(row, source));
     }
     transaction.updateMetadata(
@@ -369,7 +369,7 @@ public final class VolumeChangeHandler {
     long maxBytes = MAX_SLOTS * tables.geometry.extentBytes();
     if (sizeBytes < 1 || sizeBytes > maxBytes) {
       throw invalid(
-          "invalid size for volume %s: %d bytes; expected 1 to %d"
+          "invalid size for volume %s: %d bytes; must be between 1 and %d bytes"
               .formatted(name, sizeBytes, maxBytes));
     }
     return sizeBytes;

@@ -81,7 +81,7 @@ class ReplicaPlacementPolicyTest {
     cluster.change(create("v", EXTENT, options(3, true)));
     cluster.apply(new MetadataCommand.SetMode("d1", NodeMode.DECOMMISSIONING));
     assertEquals(
-        List.of("no other datanode is up and in service; bring one back, or add a datanode"),
+        List.of("no other datanode is up and in service; bring a datanode back, or add a datanode"),
         cluster.state.blockedReservations(10));
 
     // The extent would fit only by using the reserve.
