@@ -52,7 +52,7 @@ final class AllowedFailures {
         };
     if (!excused) {
       throw new AssertionError(
-          "%s failed a request for no reason: %s"
+          "%s failed a request unexpectedly: %s"
               .formatted(volume, SimulationTrace.outcome(null, failure)));
     }
   }

@@ -91,7 +91,7 @@ final class ClusterFaultInjector {
       Arrays.stream(Fault.values()).filter(_ -> random.nextInt(oneIn) == 0).forEach(faults::add);
     }
     this.echoes = random.nextInt(4) == 0;
-    trace.add(() -> "faults: " + faults + (echoes ? " and echoes" : ""));
+    trace.add(() -> "faults: " + faults + (echoes ? " and delayed duplicates" : ""));
   }
 
   /// Does a fault now, or at the next moment of some kind.
@@ -186,7 +186,10 @@ final class ClusterFaultInjector {
           if (!stopped) {
             var reply = service.handle(from, request);
             trace.message(
-                new PeerIdentity(from.role(), "an echo of " + from.id()), to, request, reply);
+                new PeerIdentity(from.role(), "delayed duplicate of " + from.id()),
+                to,
+                request,
+                reply);
             loop.onComplete(reply, _ -> {}, _ -> {});
           }
         });
@@ -359,7 +362,7 @@ final class ClusterFaultInjector {
   }
 
   private void setFaultRate(double rate) {
-    trace.add(() -> "share of messages that are lost, late or twice: " + rate);
+    trace.add(() -> "fraction of messages lost, delayed or duplicated: " + rate);
     cluster.network.setFaultRate(rate);
     cluster.log.setFaultRate(rate);
   }

@@ -67,7 +67,7 @@ final class ClusterInvariantChecker {
           int offset = slot.index() * extentBytes + at;
           if (value.isPresent() && !model.maySurvive(offset, (byte) value.getAsInt())) {
             throw new AssertionError(
-                "a flushed write is not on the disk: byte %d of %s is still %d on %s"
+                "a flushed write is not durable: byte %d of %s is still %d on %s"
                     .formatted(offset, uuid, value.getAsInt(), replica.node()));
           }
         }
@@ -79,7 +79,7 @@ final class ClusterInvariantChecker {
   void checkState() {
     var violations = cluster.state().invariantViolations();
     if (!violations.isEmpty()) {
-      throw new AssertionError("the masters' state is unclean: " + violations);
+      throw new AssertionError("metadata invariants are violated: " + violations);
     }
   }
 
@@ -111,15 +111,15 @@ final class ClusterInvariantChecker {
   @Nullable String flaw() {
     var state = cluster.state();
     if (!state.leases().isEmpty()) {
-      return "leases are left: " + state.leases();
+      return "leases are still held: " + state.leases();
     }
     for (var extent : extents()) {
       if (!isWhole(extent)) {
-        return "not whole: " + extent;
+        return "extent is not closed and fully replicated: " + extent;
       }
     }
     if (state.extentCount() > extents().size()) {
-      return "extents are left that no volume refers to";
+      return "unreferenced extents remain";
     }
     for (var volume : state.volumes(null, 100)) {
       if (volume.uniqueBytes() < 0 || volume.sharedBytes() < 0) {
@@ -157,7 +157,7 @@ final class ClusterInvariantChecker {
       heldBytes += store.usedBytes();
       for (long pid : pids(store)) {
         if (!cluster.state().shouldKeepReplica(pid, node.id())) {
-          return "%s keeps extent %d, which is garbage there".formatted(node.id(), pid);
+          return "%s has not deleted its obsolete replica of extent %d".formatted(node.id(), pid);
         }
       }
     }
@@ -168,10 +168,10 @@ final class ClusterInvariantChecker {
     }
     if (node.mode() == NodeMode.DECOMMISSIONING
         && !cluster.state().extentsOn(node.id(), 0, 1).isEmpty()) {
-      return "the decommission of %s has not ended".formatted(node.id());
+      return "the decommission of %s has not finished".formatted(node.id());
     }
     if (!node.up()) {
-      return node.id() + " counts as down";
+      return node.id() + " is marked down";
     }
     return cluster.tier(node.id()).map(tier -> flaw(node, tier)).orElse(null);
   }
@@ -192,7 +192,7 @@ final class ClusterInvariantChecker {
     }
     var report = requireNonNull(cluster.datanode(node.id()).status().performance());
     return PerformanceTierSpace.of(report).shouldDemoteFaster(false)
-        ? "nothing sinks from the full performance tier of " + node.id()
+        ? "nothing is demoted from the full performance tier of " + node.id()
         : null;
   }
 
@@ -280,7 +280,7 @@ final class ClusterInvariantChecker {
             .state()
             .files()
             .segment(id)
-            .orElseThrow(() -> new AssertionError("segment " + id + " is referred to, and gone"));
+            .orElseThrow(() -> new AssertionError("segment " + id + " is referenced but missing"));
     return segment.stripe() == null ? List.of(segment.slot()) : segment.stripe().fragments();
   }
 

@@ -119,7 +119,7 @@ class ClusterMembershipTest {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 24, thin(2));
     join(it, "datanode-4");
     it.cluster.run(seconds(10));
-    assertThat(it.status("datanode-4").extents()).as("nothing moves unasked").isZero();
+    assertThat(it.status("datanode-4").extents()).as("nothing moves without a request").isZero();
 
     it.cluster.call(new AdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());

@@ -85,7 +85,7 @@ class ClusterModelTest {
     } catch (AssertionError | RuntimeException | ClusterException e) {
       var lines = trace.lines();
       throw new AssertionError(
-          "-Dseed=%d: %s\nThe whole trace is in %s. Its end:\n%s"
+          "-Dseed=%d: %s\nThe full trace is in %s. Last lines:\n%s"
               .formatted(
                   seed,
                   VolumeSimulation.reason(e),

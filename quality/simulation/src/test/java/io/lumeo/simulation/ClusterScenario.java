@@ -141,7 +141,9 @@ final class ClusterScenario {
 
   /// Until every extent has the replicas that it should, and no others.
   Duration awaitFullyReplicated() {
-    var took = cluster.runUntil("all is whole", () -> cluster.state().extentsToRepair(1).isEmpty());
+    var took =
+        cluster.runUntil(
+            "all extents are fully replicated", () -> cluster.state().extentsToRepair(1).isEmpty());
     assertThat(cluster.state().invariantViolations()).isEmpty();
     return took;
   }
@@ -149,7 +151,8 @@ final class ClusterScenario {
   /// Ends the lease, and with that the writing of all extents.
   void detach() throws ClusterException {
     cluster.await(volume.detach());
-    cluster.runUntil("all is closed", () -> cluster.state().activeExtents(VOLUME).isEmpty());
+    cluster.runUntil(
+        "all extents are closed", () -> cluster.state().activeExtents(VOLUME).isEmpty());
   }
 
   /// From now on collects the requests of one kind, with their receivers.

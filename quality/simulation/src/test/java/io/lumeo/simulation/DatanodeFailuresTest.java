@@ -35,7 +35,7 @@ class DatanodeFailuresTest {
     assertThat(pings).isEmpty();
     it.cluster.run(seconds(1.2));
     assertThat(pings)
-        .as("asked through another")
+        .as("probed through another datanode")
         .anyMatch(ping -> node.equals(ping.getValue().other()));
     assertThat(it.isUp(node)).isTrue();
     it.cluster.run(seconds(1.75));
@@ -232,7 +232,8 @@ class DatanodeFailuresTest {
     it.awaitFullyReplicated();
     it.cluster.submit(new ClusterVolumeChange.Delete("large"));
 
-    it.cluster.runUntil("all is free", () -> it.cluster.state().space().allocatedBytes() == 3 * 16);
+    it.cluster.runUntil(
+        "all space is free", () -> it.cluster.state().space().allocatedBytes() == 3 * 16);
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -187,7 +187,7 @@ final class ErasureCodingFixture {
   /// Until every file is coded, and the datanodes that live hold each fragment once, undamaged, and
   /// nothing else.
   void awaitStable() {
-    cluster.runUntil("all files are coded and whole", this::isSettled);
+    cluster.runUntil("all files are erasure-coded and healthy", this::isSettled);
     assertThat(cluster.state().invariantViolations()).isEmpty();
   }
 

@@ -293,7 +293,7 @@ final class FileSimulation {
     }
     cluster.call(new FileRequest.SealForEncoding());
     cluster.runUntil(
-        "all that is due is coded",
+        "all eligible segments are erasure-coded",
         () -> {
           var stripes = cluster.state().stripes();
           var leader = cluster.log.leader();
@@ -329,7 +329,8 @@ final class FileSimulation {
                 () -> cluster.state().extentCount() == 0 && usedBytes() == 0,
                 Duration.ofMinutes(5)))
         .as(() ->
-            "no byte is left: %d, %s".formatted(usedBytes(), cluster.state().files().totals()))
+            "all space is reclaimed: %d, %s"
+                .formatted(usedBytes(), cluster.state().files().totals()))
         .isTrue();
   }
 

@@ -131,7 +131,8 @@ class LeasesAndSnapshotsTest {
     it.cluster.kill("gateway-1");
     it.cluster.submit(delete);
 
-    it.cluster.runUntil("all is free", () -> it.cluster.state().space().allocatedBytes() == 0);
+    it.cluster.runUntil(
+        "all space is free", () -> it.cluster.state().space().allocatedBytes() == 0);
     assertThat(it.cluster.names(PeerIdentity.Role.DATANODE))
         .allMatch(node -> it.store(node).usedBytes() == 0);
   }

@@ -98,7 +98,7 @@ final class LinearizableReadSimulation {
           new FileRequest.Head(PATH),
           found -> {
             long id = found.version() == null ? 0 : found.version().id();
-            assertThat(id).as("the version that %s gives", master).isGreaterThanOrEqualTo(known);
+            assertThat(id).as("the version returned by %s", master).isGreaterThanOrEqualTo(known);
             saw(id);
             answers++;
           });

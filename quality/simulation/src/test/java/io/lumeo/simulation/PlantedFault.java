@@ -40,7 +40,7 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
       long found = matcher.results().count();
       if (found != 1) {
         throw new AssertionError(
-            "%s has `%s` %d times, not once; plant this fault in the code as it is now"
+            "%s contains `%s` %d times instead of once; update the planted fault"
                 .formatted(type, original, found));
       }
       return matcher.replaceFirst(Matcher.quoteReplacement(replacement));
@@ -64,7 +64,7 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
     return switch (rule) {
       case "linearizable reads" -> LinearizableReadSimulation.class;
       case "restore" -> RestoreSimulation.class;
-      case "garbage of files", "coding", "upgrade" -> FileSimulation.class;
+      case "file garbage collection", "erasure coding", "upgrade" -> FileSimulation.class;
       default -> VolumeSimulation.class;
     };
   }

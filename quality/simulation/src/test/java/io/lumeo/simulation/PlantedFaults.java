@@ -10,101 +10,102 @@ final class PlantedFaults {
       List.of(
           fault(
               "durability",
-              "a flush is answered before the disk has it",
-              new Edit("datanode/WriteSession", "return replica.flush();", "return Steps.done();")),
+              "a flush is acknowledged before the data is durable",
+              new Edit(
+                  "datanode/ReplicaWriteSession",
+                  "return replica.flush();",
+                  "return AsyncSteps.done();")),
           fault(
               "durability",
-              "a write-through is answered like a plain write",
+              "a write-through is acknowledged like a plain write",
               new Edit(
-                  "gateway/Change",
-                  "answered = isThrough() ? durable : new CompletableFuture<>();",
-                  "answered = isThrough() ? settled : new CompletableFuture<>();"),
-              new Edit("gateway/Change", "through && mayFlush", "false")),
+                  "gateway/PendingWrite",
+                  "acknowledged = isWriteThrough() ? durable : new CompletableFuture<>();",
+                  "acknowledged = isWriteThrough() ? resolved : new CompletableFuture<>();"),
+              new Edit("gateway/PendingWrite", "through && mayFlush", "false")),
           fault(
               "incarnation",
-              "a datanode that has restarted counts as having flushed",
+              "a restarted datanode counts as having flushed",
               new Edit(
-                  "gateway/WriteSession",
-                  "stop(List.of()); // it has restarted",
-                  "confirmed(link, sequence, true); //")),
+                  "gateway/GatewayWriteSession",
+                  "stop(List.of()); //",
+                  "onConfirmed(link, sequence, true); //")),
           fault(
               "incarnation",
-              "a failed flush is forgotten",
+              "a failed flush is ignored",
               new Edit(
-                  "datanode/ActiveDisk",
-                  "flushFailed = true; throw new IOException(\"a flush failed: \" +"
-                      + " e.getMessage(), e);",
+                  "datanode/AsyncDisk",
+                  "flushFailed = true; throw new IOException(\"a flush failed: \" + e.getMessage(), e);",
                   "")),
           fault(
               "epoch",
-              "a new generation leaves the old session alive",
+              "a new generation does not fence the old session",
               new Edit(
-                  "datanode/Decisions",
-                  "replica.fence(replica.superseded(wanted.generation()));",
+                  "datanode/ReplicaCommandHandler",
+                  "replica.fence(replica.supersededError(entry.generation()));",
                   "")),
           fault(
               "epoch",
-              "a lease is resumed after another gateway has had the volume",
+              "a lease is resumed after another gateway has attached the volume",
               new Edit(
-                  "metadata/rules/Leases",
-                  "if (command.resumes() == 0) {",
+                  "metadata/rules/LeaseCommandHandler",
+                  "if (command.resumeEpoch() == 0) {",
                   "if (row.resumableEpoch == 0) {")),
           fault(
               "leased reads",
-              "a read is answered without a valid lease",
-              new Edit("gateway/VolumeReader", "lease.confirm()", "Surroundings.done()")),
+              "a read is served without a valid lease",
+              new Edit("gateway/VolumeReader", "lease.confirm()", "GatewayContext.done()")),
           fault(
               "leased reads",
               "a deposed leader renews leases",
               new Edit(
-                  "master/lease/Leases",
-                  "leases.forEach(this::extend); return term.confirm()",
-                  "return Futures.done()")),
+                  "master/lease/LeaseManager",
+                  "leases.forEach(this::extend); return term.confirmLeadership()",
+                  "return ClusterFutures.done()")),
           fault(
               "leased reads",
-              "a new leader does not wait out the leases of the old one",
+              "a new leader does not wait for existing leases to expire",
               new Edit(
-                  "master/lease/Leases",
+                  "master/lease/LeaseManager",
                   "seen.renewedNanos = term.nanos();",
                   "seen.renewedNanos = term.nanos() - expiry.toNanos();")),
           fault(
               "leased reads",
               "a lease is counted from the reply to its renewal",
               new Edit(
-                  "gateway/HeldLease",
+                  "gateway/GatewayLease",
                   "long until = sentNanos +",
-                  "long until = around.loop().nanos() +")),
+                  "long until = context.loop().nanos() +")),
           fault(
               "linearizable reads",
-              "a follower of another leader counts as a voice",
+              "a follower of another leader counts toward the quorum",
               new Edit(
-                  "master/leader/Confirmations",
+                  "master/leader/LeadershipVerifier",
                   "one.code() == other.code() &&",
                   "one.code() == other.code() ||")),
           fault(
               "linearizable reads",
               "a read joins a round that began before it",
               new Edit(
-                  "master/leader/Confirmations",
-                  "waiting = new ArrayList<>(); asking = true;",
-                  "asking = true;"),
+                  "master/leader/LeadershipVerifier",
+                  "waiting = new ArrayList<>(); probing = true;",
+                  "probing = true;"),
               new Edit(
-                  "master/leader/Confirmations",
-                  "asking = false;",
-                  "waiting = new ArrayList<>(); asking = false;")),
+                  "master/leader/LeadershipVerifier",
+                  "probing = false;",
+                  "waiting = new ArrayList<>(); probing = false;")),
           fault(
-              "who is current",
-              "a write is acknowledged without a replica that is not struck yet",
+              "replica membership",
+              "a write is acknowledged before a failed replica is evicted",
               new Edit(
-                  "gateway/WriteSession",
+                  "gateway/GatewayWriteSession",
                   "for (var link : links) { appliedByAll =",
-                  "for (var link : links) { if (link.failure != null && !all(l -> l.failure"
-                      + " != null)) { link.applied = sent(); link.flushed = flushAsked; } appliedByAll =")),
+                  "for (var link : links) { if (link.failure != null && !all(l -> l.failure != null)) { link.applied = sent(); link.flushed = flushRequested; } appliedByAll =")),
           fault(
-              "who is current",
-              "a struck replica stays current",
+              "replica membership",
+              "an evicted replica stays current",
               new Edit(
-                  "metadata/rules/Generations",
+                  "metadata/rules/ExtentLifecycleHandler",
                   "current.contains(node.id())",
                   "current.contains(node.id()) || extent.isCurrentOn(node)")),
           fault(
@@ -112,50 +113,51 @@ final class PlantedFaults {
               "a read does not wait for a write that overlaps it",
               new Edit(
                   "gateway/ExtentWriter",
-                  "change == null ? Surroundings.done() : change.settled",
-                  "Surroundings.done()")),
+                  "change == null ? GatewayContext.done() : change.resolved",
+                  "GatewayContext.done()")),
           fault(
               "overlapping writes",
-              "a replica applies the changes of a batch in another order",
-              new Edit("datanode/WriteSession", "batch.add(change);", "batch.addFirst(change);")),
+              "a replica applies a batch out of order",
+              new Edit(
+                  "datanode/ReplicaWriteSession", "batch.add(change);", "batch.addFirst(change);")),
           fault(
               "overlapping writes",
               "a read is served in the middle of a replay",
               new Edit("gateway/ExtentWriter", "readable = new CompletableFuture<>();", "")),
           fault(
               "overlapping writes",
-              "a write that some replicas have refused fails, and none is struck",
+              "a write that only some replicas reject fails without evicting them",
               new Edit(
-                  "gateway/WriteSession",
+                  "gateway/GatewayWriteSession",
                   "all(link -> link.refusedFrom <= applied + 1)",
                   "first.refusedFrom <= applied + 1")),
           fault(
-              "coming back",
-              "a copy misses what was written between its rounds",
+              "resync",
+              "a resync misses writes between its rounds",
               new Edit(
-                  "datanode/SyncRound",
-                  "var changed = survey.changed().toBitSet();",
+                  "datanode/ResyncRound",
+                  "var changed = changes.changed().toBitSet();",
                   "var changed = new BitSet();")),
           fault(
-              "coming back",
-              "a copy keeps blocks that were trimmed while it was away",
+              "resync",
+              "a resync keeps blocks that were trimmed on the source",
               new Edit(
-                  "datanode/SyncRound",
+                  "datanode/ResyncRound",
                   "return change(block, () -> punch(block));",
-                  "return Steps.done();")),
+                  "return AsyncSteps.done();")),
           fault(
-              "coming back",
-              "a copy becomes current although its extent was written meanwhile",
+              "resync",
+              "a replica becomes current although the extent changed during its resync",
               new Edit(
-                  "master/repair/ReplicaCopy",
+                  "master/repair/ReplicaCopyTask",
                   "now.version() == extent.version() ? commit(extent)",
-                  "Drains.isQuiet(now) ? commit(now)")),
+                  "DrainCoordinator.isQuiescent(now) ? commit(now)")),
           fault(
-              "after a crash",
+              "crash recovery",
               "replicas are not compared after a takeover",
-              new Edit("master/lease/Recovery", "nodes.size() > 1 &&", "false &&")),
+              new Edit("master/lease/ExtentRecoveryManager", "nodes.size() > 1 &&", "false &&")),
           fault(
-              "after a crash",
+              "crash recovery",
               "an extent is closed without a flush",
               new Edit(
                   "gateway/ExtentWriter",
@@ -165,46 +167,48 @@ final class PlantedFaults {
               "copy-on-write",
               "a volume writes in place after a snapshot",
               new Edit(
-                  "metadata/rules/Generations",
+                  "metadata/rules/ExtentLifecycleHandler",
                   "if (row.cow.get(command.slot())) {",
                   "row.cow.clear(command.slot()); if (row.cow.get(command.slot())) {")),
           fault(
               "copy-on-write",
-              "a child is made without its parent",
-              new Edit("datanode/Decisions", "wanted.origin() == 0", "true")),
+              "a child extent is created without its parent's data",
+              new Edit("datanode/ReplicaCommandHandler", "entry.origin() == 0", "true")),
           fault(
               "copy-on-write",
-              "a new replica is current before its making is durable",
+              "a new replica becomes current before it is durable",
               new Edit(
-                  "datanode/Mover",
+                  "datanode/ReplicaMover",
                   "return disk.flush() .thenApply(done -> { table.put(replica, disk, header);",
-                  "return Steps.done().thenApply(done -> { table.put(replica, disk, header);")),
+                  "return AsyncSteps.done().thenApply(done -> { table.put(replica, disk, header);")),
           fault(
               "snapshots",
               "a snapshot is taken while extents are open",
               new Edit(
-                  "metadata/rules/VolumeChanges",
-                  "scrutiny == Scrutiny.ALL && !row.active.isEmpty()",
+                  "metadata/rules/VolumeChangeHandler",
+                  "validationMode == ValidationMode.ALL && !row.active.isEmpty()",
                   "false")),
           fault(
               "trim",
-              "a trim takes the edges of its range too",
+              "a trim also discards partial blocks",
               new Edit(
                   "gateway/AttachedVolume",
                   "long begin = Math.ceilDiv(offset, block) * block;",
                   "long begin = offset;")),
           fault(
-              "old commands",
-              "a datanode obeys a sync that a later decision has overtaken",
+              "stale commands",
+              "a datanode executes a superseded resync",
               new Edit(
-                  "datanode/Syncs",
-                  "order.decision() < replica.decision() || (sameDecision && order.round() <"
-                      + " round)",
+                  "datanode/ResyncHandler",
+                  "command.commandIndex() < replica.commandIndex() || (sameCommand && command.round() < round)",
                   "false")),
           fault(
-              "old commands",
-              "a datanode obeys a deletion that a later decision has overtaken",
-              new Edit("datanode/Decisions", "replica.decision() > request.decision()", "false")),
+              "stale commands",
+              "a datanode executes a superseded deletion",
+              new Edit(
+                  "datanode/ReplicaCommandHandler",
+                  "replica.commandIndex() > request.commandIndex()",
+                  "false")),
           fault(
               "flush",
               "a flush covers only one extent",
@@ -216,106 +220,112 @@ final class PlantedFaults {
               "checksums",
               "a block that fails its checksum is read as zeroes",
               new Edit(
-                  "datanode/Reads",
+                  "datanode/ReplicaReadHandler",
                   "throw damage;",
-                  "return completedFuture(new Data(MemorySegment.ofArray(new byte[lengthBytes])));")),
+                  "return completedFuture(new DataReply(MemorySegment.ofArray(new byte[lengthBytes])));")),
           fault(
               "checksums",
-              "damage is never mended",
-              new Edit("master/repair/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
+              "a damaged replica is never repaired",
+              new Edit(
+                  "master/repair/ReplicaRepairer", "if (!damaged.isEmpty()) {", "if (false) {")),
           fault(
               "tiers",
-              "a pinned extent is never lifted into the performance tier",
-              new Edit("datanode/Tiering", "return pinned || (", "return !pinned && (")),
+              "a pinned extent is never promoted to the performance tier",
+              new Edit("datanode/TierMigrator", "return pinned || (", "return !pinned && (")),
           fault(
               "tiers",
-              "nothing sinks from a full performance tier",
-              new Edit("datanode/Tiering", "(cold || hurried)", "cold")),
+              "nothing is demoted from a full performance tier",
+              new Edit("datanode/TierMigrator", "(cold || fastDemotion)", "cold")),
           fault(
               "restore",
-              "masters from a backup begin at its pids",
+              "restored masters reuse pids",
               new Edit(
-                  "metadata/Settlement",
-                  "Math.max(tables.lastPid, census.highestPid()) + PID_LEAP",
+                  "metadata/RestoreReconciler",
+                  "Math.max(tables.lastPid, reportSet.maxPid()) + PID_GAP",
                   "tables.lastPid")),
           fault(
               "restore",
-              "masters from a backup take an old generation for the newest",
+              "restored masters choose an old generation",
               new Edit(
-                  "metadata/Census",
+                  "metadata/ReplicaReportSet",
                   ".max(Comparator.naturalOrder())",
                   ".min(Comparator.naturalOrder())")),
           fault(
               "restore",
-              "masters from a backup do not wait for a datanode",
+              "restored masters do not wait for every datanode",
               new Edit(
-                  "master/restore/Restoration",
+                  "master/restore/RestoreLeaderRole",
                   "expected.addAll(backup.datanodes());",
                   "expected.retainAll(listings.keySet());")),
           fault(
               "restore",
-              "what the backup does not know is garbage",
+              "orphan extents are deleted as garbage",
               new Edit(
-                  "metadata/restore/BackupTables",
+                  "metadata/restore/BackupRestoreState",
                   "extent != null && extent.nodes().contains(node)",
                   "false")),
           fault(
-              "garbage of files",
+              "file garbage collection",
               "a sparse segment is collected before it is compacted",
               new Edit(
-                  "master/files/FileCollector", "files().sparse(true)", "files().sparse(false)"),
+                  "master/files/FileGarbageCollector",
+                  "files().sparseSegments(true)",
+                  "files().sparseSegments(false)"),
               new Edit(
-                  "metadata/files/SegmentChanges",
+                  "metadata/files/SegmentChangeHandler",
                   "if (!segment.spans.isEmpty()) {",
                   "if (false) {")),
           fault(
-              "garbage of files",
-              "the replicas of a segment are collected before its fragments are made",
+              "file garbage collection",
+              "the replicas of a segment are collected before its fragments are written",
               new Edit(
-                  "master/repair/Coder",
-                  "if (fragments.stream().allMatch(Coder::isUp)) { run(it, prove(it, 0));",
-                  "{ run(it, prove(it, it.stripe().rows()));"),
+                  "master/repair/ErasureCodingScheduler",
+                  "if (fragments.stream().allMatch(ErasureCodingScheduler::isUp)) { run(it, verify(it, 0));",
+                  "{ run(it, verify(it, it.stripe().rows()));"),
               new Edit(
-                  "metadata/stripes/Stripes",
-                  "|| tables.ledger.stripes.upFragments(stripe) < row.slots.length",
+                  "metadata/stripes/StripeCommandHandler",
+                  "|| tables.accounting.stripes.upFragments(stripe) < row.slots.length",
                   "")),
           fault(
-              "coding",
-              "a segment is coded while it is written, so its fragments are of mixed generations",
+              "erasure coding",
+              "an unsealed segment is erasure-coded, so its fragments mix generations",
               new Edit(
-                  "metadata/StripeQueries",
+                  "metadata/StripeMetadataView",
                   "segment.sealedAt != null && !segment.isSparse(tables.geometry)",
                   "segment.endBytes > 0"),
               new Edit(
-                  "metadata/StripeQueries",
-                  "&& Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0",
+                  "metadata/StripeMetadataView",
+                  "&& Duration.between(segment.sealedAt, now).compareTo(erasureCoding.after()) >= 0",
                   ""),
-              new Edit("metadata/stripes/Stripes", "!row.volume.snapshot() ||", ""),
+              new Edit("metadata/stripes/StripeCommandHandler", "!row.volume.snapshot() ||", ""),
               new Edit(
-                  "metadata/stripes/Stripes",
-                  "var of = original.volume;",
-                  "var of = original.volume; if (!of.snapshot()) { throw new ClusterException(Code.STALE, \"unsealed\"); }"),
+                  "metadata/stripes/StripeCommandHandler",
+                  "var source = original.volume;",
+                  "var source = original.volume; if (!source.snapshot()) { throw new ClusterException(Code.STALE, \"unsealed\"); }"),
               new Edit(
-                  "master/repair/Coder",
-                  "run(it, prove(it, 0));",
-                  "run(it, prove(it, it.stripe().rows()));")),
+                  "master/repair/ErasureCodingScheduler",
+                  "run(it, verify(it, 0));",
+                  "run(it, verify(it, it.stripe().rows()));")),
           fault(
               "upgrade",
               "the leader logs a command that an old master cannot read",
               new Edit(
-                  "master/leader/Proposals",
+                  "master/leader/ProposalBatcher",
                   "oldest.isBefore(settings.requiredVersion().apply(command))",
                   "false")),
           fault(
               "space",
               "garbage is never deleted",
-              new Edit("master/membership/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
+              new Edit(
+                  "master/membership/DatanodeReconciler",
+                  "if (garbage.isEmpty()) {",
+                  "if (true) {")),
           fault(
               "space",
-              "what thin extents hold is not counted as allocated",
+              "space used by thin extents is not counted as allocated",
               new Edit(
-                  "metadata/space/NodeSpace",
-                  "Math.max(bookedBytes(), usedBytes)",
+                  "metadata/space/DatanodeSpaceAccounting",
+                  "Math.max(accountedBytes(), usedBytes)",
                   "thick * geometry.extentBytes()")));
 
   private PlantedFaults() {}

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 /// Tests the simulator: it must find each of the [PlantedFaults] within 10,000 seeds.
 ///
 /// The seed listed in the design document is tried first. Changes to the cluster can invalidate it,
-/// which triggers a slow search. `./dev simulate exam` runs this test with `-Drewrite=true`, which
-/// writes the new seeds to the document.
+/// which triggers a slow search. `./dev simulate planted` runs this test with `-Drewrite=true`,
+/// which writes the new seeds to the document.
 class PlantedFaultsTest {
   private static final int SEEDS = 10_000;
   private static final boolean REWRITE = Boolean.getBoolean("rewrite");
@@ -67,7 +67,7 @@ class PlantedFaultsTest {
         return;
       }
     }
-    throw new AssertionError("none of %d seeds finds that %s".formatted(SEEDS, fault));
+    throw new AssertionError("none of %d seeds detects the fault: %s".formatted(SEEDS, fault));
   }
 
   @Test
@@ -77,7 +77,7 @@ class PlantedFaultsTest {
     }
     assertThat(PlantedFaults.ALL).hasSizeGreaterThanOrEqualTo(20);
     assertThat(TABLE.matcher(Files.readString(PAGE)).results().map(MatchResult::group))
-        .as("./dev simulate exam writes it")
+        .as("./dev simulate planted regenerates this table")
         .containsExactly(table());
   }
 

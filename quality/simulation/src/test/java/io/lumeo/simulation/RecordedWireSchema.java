@@ -83,7 +83,7 @@ final class RecordedWireSchema {
       }
       return item.getClass().getConstructor(types).newInstance(values);
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(item + " cannot do without its later fields", e);
+      throw new AssertionError(item + " requires fields of a later protocol version", e);
     }
   }
 

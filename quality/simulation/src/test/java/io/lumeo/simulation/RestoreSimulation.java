@@ -131,7 +131,9 @@ final class RestoreSimulation {
     cluster.rollBackMasters(entries);
     for (var node : datanodes) {
       cluster.run(Duration.ofSeconds(random.nextInt(8)));
-      assertThat(cluster.master(cluster.leader()).isServing()).as("old masters serve").isFalse();
+      assertThat(cluster.master(cluster.leader()).isServing())
+          .as("rolled-back masters serve requests")
+          .isFalse();
       if (random.nextInt(3) == 0) {
         cluster.restart(cluster.leader());
       }
@@ -207,7 +209,7 @@ final class RestoreSimulation {
     if (report.orphans().stream().noneMatch(found -> found.id().equals(id))) {
       var unwritten = origin == null ? new byte[0] : model(origin).bytes;
       assertThat(model(name).bytes)
-          .as("%s, of which nothing was found", name)
+          .as("%s, which has no orphan extents", name)
           .isEqualTo(Arrays.copyOf(unwritten, model(name).bytes.length));
       return false;
     }

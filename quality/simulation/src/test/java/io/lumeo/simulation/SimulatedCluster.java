@@ -379,7 +379,7 @@ final class SimulatedCluster {
   Duration runUntil(String what, BooleanSupplier condition) {
     long begin = clock.nanos();
     if (!runUntil(condition, TIMEOUT)) {
-      throw new AssertionError("waited %s in vain until %s".formatted(TIMEOUT, what));
+      throw new AssertionError("timed out after %s waiting until %s".formatted(TIMEOUT, what));
     }
     return Duration.ofNanos(clock.nanos() - begin);
   }

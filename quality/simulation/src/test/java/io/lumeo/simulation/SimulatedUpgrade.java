@@ -104,7 +104,7 @@ final class SimulatedUpgrade {
   /// Lets time pass until no node is about to be restarted.
   void awaitRestarts() {
     cluster.runUntil(
-        "the nodes with the new program have stopped",
+        "the upgraded nodes have stopped",
         () -> lastOld.values().stream().allMatch(SimulatedEventLoop::isDead));
   }
 

@@ -75,8 +75,8 @@ final class SimulationTrace {
   static String brief(@Nullable Object value) {
     return String.valueOf(value)
         .replaceAll("MemorySegment\\{[^}]*byteSize: (\\d+) }", "$1 bytes")
-        .replaceAll("Replica\\[node=([^,]*)[^]]*]", "$1")
-        .replaceAll("\\bLease\\[volume=([^,]*), epoch=(\\d+)]", "$1@$2")
+        .replaceAll("ReplicaLocation\\[node=([^,]*)[^]]*]", "$1")
+        .replaceAll("VolumeLease\\[volume=([^,]*), epoch=(\\d+)]", "$1@$2")
         .replaceAll("GatewayStatus\\[node=([^,]*)[^]]*]", "$1")
         .replaceAll("DatanodeStatus\\[node=([^,]*).*?performance=null]", "$1")
         .replaceAll("\\[B@\\w+", "bytes")

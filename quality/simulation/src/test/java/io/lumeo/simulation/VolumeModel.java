@@ -154,7 +154,7 @@ final class VolumeModel {
       }
       if (!explained) {
         throw new AssertionError(
-            "a lost write or a stale read: byte %d of %s is %d, and must be one of %s"
+            "a lost write or a stale read: byte %d of %s is %d; expected one of %s"
                 .formatted(
                     offset + i, name, value, allowed.get(i).stream().map(c -> c.value).toList()));
       }

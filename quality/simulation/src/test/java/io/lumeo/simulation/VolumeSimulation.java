@@ -74,7 +74,7 @@ final class VolumeSimulation {
       var service = upgrade.of(to, own);
       if (++requests > MAX_REQUESTS) {
         throw new AssertionError(
-            "requests go round in a circle: " + SimulationTrace.brief(request));
+            "too many requests, probably a retry loop: " + SimulationTrace.brief(request));
       }
       faultInjector.onRequest(from, to, request, service);
       var reply = service.handle(from, request);
@@ -127,7 +127,7 @@ final class VolumeSimulation {
       operator.slowDownRepair();
     }
     var first = operator.create();
-    cluster.runUntil("the first volume is made", operator::isIdle);
+    cluster.runUntil("the first volume is created", operator::isIdle);
     clients.attach("gateway-1", first);
     cluster.run(Duration.ofMillis(20));
     int faultShare = 2 + random.nextInt(10);
@@ -179,10 +179,10 @@ final class VolumeSimulation {
   }
 
   private void heal() throws IOException {
-    await(() -> clients.areIdle() ? null : "requests of clients are not answered");
-    await(() -> operator.isIdle() ? null : "requests of the operator are not answered");
+    await(() -> clients.areIdle() ? null : "client requests are still pending");
+    await(() -> operator.isIdle() ? null : "operator requests are still pending");
     clients.readEverywhere();
-    await(() -> clients.areIdle() ? null : "reads are not answered");
+    await(() -> clients.areIdle() ? null : "reads are still pending");
     await(() -> {
       clients.detachAll();
       var flaw = inspector.flaw();
@@ -239,7 +239,7 @@ final class VolumeSimulation {
         return;
       }
       if (waits * 500L > SimulatedCluster.TIMEOUT.toMillis()) {
-        throw new NotHealthyError("long after the faults have ended, " + found);
+        throw new NotHealthyError("the cluster did not recover after the faults ended: " + found);
       }
       tendDatanodes();
       cluster.run(Duration.ofMillis(500));
