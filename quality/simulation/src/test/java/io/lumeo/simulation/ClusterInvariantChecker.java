@@ -254,8 +254,7 @@ final class ClusterInvariantChecker {
     return content;
   }
 
-  /// Those that a volume or a file refers to. One that a rollback has left behind is never
-  /// recovered.
+  /// The extents that a volume or a file references. Those of a deleted volume are never recovered.
   private Collection<ExtentMetadata> extents() {
     var state = cluster.state();
     var extents = new TreeMap<Long, ExtentMetadata>();

@@ -11,6 +11,7 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -118,6 +119,28 @@ class LostExtentsTest {
     it.cluster.runUntil("it is up", () -> it.isUp(node));
 
     assertRefused(() -> it.cluster.call(salvage), Code.REFUSED, "may have a replica on " + node);
+    it.assertFilled(it.cluster.attach("gateway-2", VOLUME), 1);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aRollbackWaitsUntilOpenExtentsAreFencedOrLost(Random random) throws IOException {
+    var it = scenario(random);
+    var node = it.holder();
+    it.cluster.snapshot(VOLUME, "before");
+    it.cluster.await(it.startWrite(0, 2));
+    var isolated = List.of(node, "gateway-1");
+    it.cluster.partition(
+        isolated, it.cluster.names().stream().filter(name -> !isolated.contains(name)).toList());
+    var rollback = new ClusterVolumeChange.Rollback(VOLUME, "before");
+
+    assertRefused(() -> it.cluster.submit(rollback), Code.BUSY, "start " + node);
+    it.cluster.await(it.startWrite(0, 3));
+
+    it.cluster.kill(node);
+    it.cluster.call(salvage(it, false));
+    it.cluster.submit(rollback);
+    it.cluster.network.heal();
+    it.cluster.start(node);
     it.assertFilled(it.cluster.attach("gateway-2", VOLUME), 1);
   }
 

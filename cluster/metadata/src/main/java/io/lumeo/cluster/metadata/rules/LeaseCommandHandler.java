@@ -32,12 +32,7 @@ public final class LeaseCommandHandler {
           Code.LEASE_LOST, row + " has since been attached or rolled back; attach it again");
     }
     requireUnused(row);
-    if (tables.rows(row.active).stream()
-        .anyMatch(extent -> extent.phase != ExtentMetadata.Phase.LOST)) {
-      throw new ClusterException(
-          Code.BUSY,
-          row + " is being recovered after its previous lease ended; try again in a moment");
-    }
+    requireFenced(row);
     var lease = new VolumeLease(row.uuid(), tables.nextCommandIndex());
     if (command.resumeEpoch() == 0) {
       row.resumableEpoch = lease.epoch();
@@ -90,6 +85,16 @@ public final class LeaseCommandHandler {
               + " is in use through gateway "
               + holder.gateway()
               + "; disconnect its clients first");
+    }
+  }
+
+  /// Checks that the last gateway of an unleased volume can no longer write to any extent.
+  void requireFenced(ClusterVolumeRow row) throws ClusterException {
+    if (tables.rows(row.active).stream()
+        .anyMatch(extent -> extent.phase != ExtentMetadata.Phase.LOST)) {
+      throw new ClusterException(
+          Code.BUSY,
+          row + " is being recovered after its previous lease ended; try again in a moment");
     }
   }
 

@@ -258,6 +258,10 @@ public final class VolumeChangeHandler {
               + " clone it instead")
               .formatted(row, source));
     }
+    if (validationMode == ValidationMode.ALL) {
+      // Dropped extents are never recovered, so nothing would fence their last gateway later.
+      new LeaseCommandHandler(tables).requireFenced(row);
+    }
     transaction.updateMetadata(
         row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
     transaction.invalidateLease(row);
