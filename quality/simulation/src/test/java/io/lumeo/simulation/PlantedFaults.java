@@ -231,7 +231,8 @@ final class PlantedFaults {
           fault(
               "tiers",
               "a pinned extent is never promoted to the performance tier",
-              new Edit("datanode/TierMigrator", "return pinned || (", "return !pinned && (")),
+              new Edit(
+                  "datanode/TierMigrator", "pinned || shouldDemote", "!pinned && shouldDemote")),
           fault(
               "tiers",
               "nothing is demoted from a full performance tier",

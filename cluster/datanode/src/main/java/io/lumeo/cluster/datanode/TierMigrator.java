@@ -25,6 +25,10 @@ final class TierMigrator {
   private boolean moving;
   private boolean fastDemotion;
 
+  /// Whether a pinned replica does not fit in the performance tier. The tier need not be nearly
+  /// full for that, because thick replicas reserve more space than they use.
+  private boolean promotionBlocked;
+
   TierMigrator(
       EventLoop loop,
       ExtentGeometry geometry,
@@ -47,6 +51,10 @@ final class TierMigrator {
       return;
     }
     fastDemotion = PerformanceTierSpace.of(tier).shouldDemoteFaster(fastDemotion);
+    promotionBlocked =
+        table.present().stream()
+            .anyMatch(replica ->
+                replica.header().pinned() && isCandidate(replica) && target(replica).isEmpty());
     table.present().stream()
         .filter(replica -> target(replica).isPresent())
         .min(Comparator.comparingLong(replica -> replica.touchedNanos))
@@ -55,16 +63,25 @@ final class TierMigrator {
 
   private Optional<AsyncDisk> target(LocalReplica replica) {
     boolean pinned = replica.header().pinned();
-    if (!replica.isPresent()
-        || replica.header().state() != ReplicaState.COMPLETE
-        || replica.disk().isPerformance() == pinned) {
-      return Optional.empty();
-    }
-    boolean cold = loop.nanos() - replica.touchedNanos > COLD_AFTER.toNanos();
-    return pinned || ((cold || fastDemotion) && replica.heldBlocks > 0)
+    return isCandidate(replica) && (pinned || shouldDemote(replica))
         ? placement.emptiest(
             disk -> disk.isPerformance() == pinned, replica.header(), geometry.extentBytes())
         : Optional.empty();
+  }
+
+  /// Whether a healthy replica is pinned outside the performance tier, or unpinned inside it.
+  private static boolean isCandidate(LocalReplica replica) {
+    return replica.isPresent()
+        && replica.header().state() == ReplicaState.COMPLETE
+        && replica.disk().isPerformance() != replica.header().pinned();
+  }
+
+  private boolean shouldDemote(LocalReplica replica) {
+    if (promotionBlocked) {
+      return replica.heldBlocks > 0 || !replica.header().thin();
+    }
+    boolean cold = loop.nanos() - replica.touchedNanos > COLD_AFTER.toNanos();
+    return (cold || fastDemotion) && replica.heldBlocks > 0;
   }
 
   private void move(LocalReplica replica) {

@@ -213,6 +213,30 @@ class DatanodeDiskTest {
     assertThat(node.blocks(3)).containsExactly(1, 2);
   }
 
+  @Test
+  void unusedThickReservationsAreDemotedForAPinnedReplica() throws IOException {
+    var node = twoTiers(3);
+    for (long pid = 1; pid <= 3; pid++) {
+      node.write(new PrepareEntry(pid, 1, 0, 0, 0, false, false, SessionMode.FRESH));
+    }
+    node.write(new PrepareEntry(4, 1, 0, 0, 0, false, true, SessionMode.FRESH), 7);
+    rig.pass(Duration.ofSeconds(5));
+
+    assertThat(node.store(0).headers()).containsOnlyKeys(2L, 3L, 4L);
+    assertThat(node.blocks(4)).containsExactly(7);
+  }
+
+  @Test
+  void aFullTierRejectsWritesIfTheCapacityDiskHasFailed() {
+    var node = twoTiers(3);
+    node.write(first(1, 1), 1);
+    node.store(0).fill();
+    node.store(1).fail();
+
+    assertThat(node.refusal(fill(1, 1, 2, 1, 2, false))).isEqualTo(Code.NO_SPACE);
+    assertThat(node.blocks(1)).containsExactly(1);
+  }
+
   private static DatanodeFixture.Node twoDisks(DatanodeFixture rig) {
     return rig.node("a", disk("one", false, 8), disk("two", false, 8));
   }
