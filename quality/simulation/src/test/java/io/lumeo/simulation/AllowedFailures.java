@@ -46,7 +46,7 @@ final class AllowedFailures {
     boolean excused =
         switch (failure.code()) {
           case LEASE_LOST -> true;
-          case NO_SPACE -> filled || !lostDisks.isEmpty();
+          case NO_SPACE -> filled || !lostDisks.isEmpty() || (takenOut && isCapacityTierOffline());
           case DAMAGED -> rotten || ((takenOut || !lostDisks.isEmpty()) && isOfLostExtent(failure));
           default -> cluster.state().volume(volume).isEmpty() || rotten || !lostDisks.isEmpty();
         };
@@ -55,6 +55,16 @@ final class AllowedFailures {
           "%s failed a request unexpectedly: %s"
               .formatted(volume, SimulationTrace.outcome(null, failure)));
     }
+  }
+
+  /// Whether some datanode has only its small performance tier left.
+  private boolean isCapacityTierOffline() {
+    return cluster.state().nodes().stream()
+        .map(node -> cluster.datanode(node.id()).status())
+        .filter(status -> status.performance() != null)
+        .anyMatch(status ->
+            status.disks().stream()
+                .allMatch(disk -> disk.performance() == (disk.failure() == null)));
   }
 
   private static boolean isOfLostExtent(ClusterException failure) {

@@ -76,6 +76,23 @@ class FullDatanodesTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
+  void anEvictedReplicaWithFreeSpaceTakesOver(Random random) throws IOException {
+    var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 2), 1, thin(3));
+    var evicted = it.holder();
+    it.cluster.snapshot(VOLUME, "before");
+    it.store(evicted).fill();
+    it.cluster.write(it.volume, it.blockBytes, it.blockBytes, 7);
+    it.store(evicted).resetCapacity();
+    assertThat(it.extent(0).current()).doesNotContain(evicted);
+    it.extent(0).current().forEach(node -> it.store(node).fill());
+
+    it.cluster.await(it.startWrite(0, 2));
+
+    assertThat(it.extent(0).current()).containsExactly(evicted);
+    assertThat(it.cluster.read(it.volume, it.blockBytes - 1, 2)).containsExactly(2, 7);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
   void nothingMovesIfTooFewDatanodesHaveSpace(Random random) throws IOException {
     var it =
         new ClusterScenario(

@@ -12,10 +12,12 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.NodeMode;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -88,11 +90,11 @@ public final class OutOfSpaceHandler {
     var excluded = excludedNodes(request.full());
     int needed = state.volume(request.lease().volume()).orElseThrow().options().minReplicas();
     for (int found = 0; found < needed; found++) {
-      if (!(state.placeReplica(extent.pid(), excluded)
-          instanceof PlacementResult.Found(var node))) {
+      var target = chooseTarget(extent.pid(), excluded);
+      if (target.isEmpty()) {
         return false;
       }
-      excluded.add(node);
+      excluded.add(target.get());
     }
     return true;
   }
@@ -123,14 +125,27 @@ public final class OutOfSpaceHandler {
     for (var from : full) {
       steps =
           steps.thenCompose(_ ->
-              state.placeReplica(pid, excludedNodes(full)) instanceof PlacementResult.Found(var to)
-                      && !isFullyRelocated(pid, full)
-                  ? mover
-                      .copyUnthrottled(pid, to, "overflow")
-                      .thenCompose(_ -> dropIfSurplus(pid, from))
-                  : ClusterFutures.done());
+              chooseTarget(pid, excludedNodes(full))
+                  .filter(_ -> !isFullyRelocated(pid, full))
+                  .map(to ->
+                      mover
+                          .copyUnthrottled(pid, to, "overflow")
+                          .thenCompose(_ -> dropIfSurplus(pid, from)))
+                  .orElseGet(ClusterFutures::done));
     }
     return steps;
+  }
+
+  /// Prefers a new datanode to one with a stale replica, which may have been evicted for lack of
+  /// space.
+  private Optional<String> chooseTarget(long pid, Set<String> excluded) {
+    if (state.placeReplica(pid, excluded) instanceof PlacementResult.Found(var node)) {
+      return Optional.of(node);
+    }
+    return state.extent(pid).stream()
+        .flatMap(it -> it.located().stream().filter(node -> !it.current().contains(node)))
+        .filter(node -> !excluded.contains(node))
+        .findFirst();
   }
 
   /// Repair may have added some of the replicas meanwhile.
@@ -154,6 +169,7 @@ public final class OutOfSpaceHandler {
     for (var node : state.nodes()) {
       var space = state.space(node.id()).orElseThrow();
       if (!detector.isResponsive(node.id())
+          || node.mode() == NodeMode.DECOMMISSIONING
           || space.validBytes() - space.usedBytes() < state.geometry().extentBytes()) {
         excluded.add(node.id());
       }
