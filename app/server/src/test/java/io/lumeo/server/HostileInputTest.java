@@ -190,7 +190,8 @@ class HostileInputTest {
                   sent.substring(0, Math.min(300, sent.length())), reply.status(), reply.body()));
     }
     if (reply.status() == 201) {
-      server.own("DELETE", reply.location(), ""); // otherwise the next request would find the name taken
+      server.own(
+          "DELETE", reply.location(), ""); // otherwise the next request would find the name taken
     }
   }
 

@@ -269,7 +269,8 @@ class AgentTest {
 
     assertThat(time.instant()).isAfter(began);
     assertThat(system("one").contents().snapshotsOf(home)).hasSize(1);
-    await().until(() -> shown().snapshotsOf(home).size() == 1); // although the clock does not advance
+    await()
+        .until(() -> shown().snapshotsOf(home).size() == 1); // although the clock does not advance
     await().until(() -> watching.performed.size() > 1);
     assertThat(watching.looks).allMatch(PollResult.Success.class::isInstance);
     assertThat(records("agent.start")).hasSize(1);

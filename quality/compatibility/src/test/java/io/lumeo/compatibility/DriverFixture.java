@@ -56,7 +56,7 @@ interface DriverFixture {
   /// A fixture whose volumes are in-process block devices.
   ///
   /// @param refusesIncompleteCopies whether `opener` uses the client path, which must reject
-  ///     incomplete copies
+  ///   incomplete copies
   record OfDevices(StorageSystem system, Opener opener, boolean refusesIncompleteCopies)
       implements DriverFixture {
     @Override

@@ -247,7 +247,7 @@ class ErasureCodingTest {
         .matches(problem -> problem.code() == ProblemCode.FRAGMENTS_SHARE_ZONE)
         .extracting(Problem::message)
         .asString()
-        .contains("coded 3+2", "so 1 cannot be placed safely");
+        .contains("erasure-coded as 3+2", "so 1 cannot be placed safely");
   }
 
   @SeededTest(seeds = 2, nightly = 50)

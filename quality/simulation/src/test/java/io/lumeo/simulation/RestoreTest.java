@@ -143,7 +143,7 @@ class RestoreTest {
         () -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
     ClusterScenario.assertRefused(
-        () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "given");
+        () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "aborted");
   }
 
   @SeededTest(seeds = 6, nightly = 200)

@@ -86,7 +86,8 @@ class ListCommandsTest {
     assertThat(partly.out()).isEqualTo(list);
     assertThat(partly.err()).startsWith("lumeo: skipping silent: ").hasLineCount(1);
     lumeo.fails(9, "does not answer", "volume list silent:");
-    lumeo.fails(9, "does not answer", "trash list"); // otherwise it would report the whole trash as empty
+    lumeo.fails(
+        9, "does not answer", "trash list"); // otherwise it would report the whole trash as empty
   }
 
   @Test

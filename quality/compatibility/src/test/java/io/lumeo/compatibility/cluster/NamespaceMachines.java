@@ -103,7 +103,8 @@ final class NamespaceMachines implements AutoCloseable {
 
     void freeDisk() throws IOException {
       Files.delete(disk().resolve("filler"));
-      DurableFiles.syncParentDirectory(disk().resolve("filler")); // otherwise a power cut restores it
+      DurableFiles.syncParentDirectory(
+          disk().resolve("filler")); // otherwise a power cut restores it
     }
 
     /// Drops unsynced data, as xfstests does, by shutting down the file system without a journal

@@ -414,7 +414,8 @@ class AgentOnLvmIT {
   void whatIsRemovedComesBackFromTheTrash() {
     guest.shell(
         "lvcreate -q -y --addtag lumeo.managed -L 8M -n regret vg; echo kept >/dev/vg/regret");
-    shell.run("lumeo volume delete vg/regret --yes --wait 1m", "trash"); // the agent inspects it too
+    shell.run(
+        "lumeo volume delete vg/regret --yes --wait 1m", "trash"); // the agent inspects it too
     assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain(" regret");
     shell.run("lumeo trash restore vg/regret", "trash");
     assertThat(guest.output("head -n 1 /dev/vg/regret")).isEqualTo("kept");
