@@ -45,7 +45,8 @@ public record ByteSize(long bytes) {
     return new ByteSize(bytes.getAsLong());
   }
 
-  /// For people: the largest unit that leaves at least 1, with at most two decimals.
+  /// Formats the size in the largest unit that gives a value of at least 1, with at most two
+  /// decimals.
   @Override
   public String toString() {
     return HumanFormat.flooredBytes(bytes);

@@ -32,8 +32,8 @@ final class CommandAliases {
     return expanded;
   }
 
-  /// The options that people are used to from the Unix command of that name. Sizes have units
-  /// anyway, so `-h` stands for nothing; `ls -h` alone stays a call for help.
+  /// Translates the familiar options of the Unix command with the same name. Sizes always have
+  /// units, so `-h` is ignored; `ls -h` alone still prints help.
   private static List<String> options(String alias, String word) {
     return switch (alias + " " + word) {
       case "ls -l", "ls -lh" -> List.of("--output=wide");

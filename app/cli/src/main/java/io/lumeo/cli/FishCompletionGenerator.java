@@ -24,7 +24,7 @@ final class FishCompletionGenerator {
   static String of(CommandSpec root) {
     var completion = new FishCompletionGenerator(root.name());
     completion.add("", root);
-    // `__NAME_at 'volume create'` is whether just these commands stand before the cursor.
+    // `__NAME_at 'volume create'` tests whether exactly these subcommands precede the cursor.
     return """
     # Completes %1$s in fish.
     function __%1$s_at

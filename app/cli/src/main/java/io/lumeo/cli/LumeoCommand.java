@@ -117,7 +117,7 @@ public final class LumeoCommand {
     var line = new CommandLine(lumeo);
     var entries = Stream.concat(more.stream(), builtIn(console)).toList();
     var called = called(entries, arguments);
-    // With a command as the first word, nothing lists or suggests the others.
+    // If the first argument is a command, the other commands are never listed or suggested.
     boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
     var rest = alone ? List.of(arguments).subList(1, arguments.length) : List.<String>of();
     var verb = rest.isEmpty() ? "" : called + " " + rest.getFirst();

@@ -8,8 +8,9 @@ import java.util.stream.Collectors;
 /// The result of one operation on a host.
 ///
 /// @param result `done`, `dry-run`, `refused`, `skipped` or `failed`
-/// @param commands what would be run, each as an argument vector; empty for what was done
-/// @param exitCode what the process would say of this alone
+/// @param commands the commands that would run, as argument vectors; empty for a completed
+///     operation
+/// @param exitCode the exit code for this operation alone
 public record OperationResultRow(
     String host,
     String object,

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 public final class ProgressBar implements ProgressScope {
   private static final int WIDTH = 30;
 
-  /// With it the line fits in 80 columns; one that wraps cannot be drawn over.
+  /// Keeps the line within 80 columns; a wrapped line cannot be redrawn.
   private static final int MAX_LABEL_LENGTH = 40;
 
   private static final String CLEAR = "\r\u001b[K";
@@ -20,15 +20,15 @@ public final class ProgressBar implements ProgressScope {
   private String drawnLabel = "";
   private int drawnPercent = -1;
 
-  /// @param shown whether anybody watches
-  /// @param cancelled whether to stop
+  /// @param shown whether to display the bar
+  /// @param cancelled whether cancellation was requested
   public ProgressBar(PrintWriter out, boolean shown, BooleanSupplier cancelled) {
     this.out = out;
     this.shown = shown;
     this.cancelled = cancelled;
   }
 
-  /// One that only an interrupt cancels.
+  /// Creates a progress bar that is cancelled only by an interrupt.
   public ProgressBar(PrintWriter out, boolean shown) {
     this(out, shown, () -> Thread.currentThread().isInterrupted());
   }

@@ -50,7 +50,7 @@ public final class ResultPrinter {
       return new Column<>(title, true, false, value);
     }
 
-    /// The same for wide tables only.
+    /// Returns a copy of this column that appears only in wide tables.
     public Column<T> ifWide() {
       return new Column<>(title, right, true, value);
     }
@@ -112,7 +112,7 @@ public final class ResultPrinter {
 
     private void put(int row, @Nullable Object value) {
       var text = text(value);
-      if (row > 1 && text.equals(texts[row - 1])) { // as most in a long table are
+      if (row > 1 && text.equals(texts[row - 1])) { // the common case in a long table
         texts[row] = text;
       } else {
         texts[row] = oneLine(text);

@@ -12,7 +12,7 @@ public final class TagOptions {
   /// Called by picocli.
   public TagOptions() {}
 
-  /// As they were given.
+  /// Returns the tags as given on the command line.
   public List<String> list() {
     return tags == null ? List.of() : tags;
   }

@@ -21,7 +21,7 @@ final class ConsoleAssetHandler {
   /// Matching takes stack for each segment of a name.
   private static final int MAX_NAME_LENGTH = 255;
 
-  /// One file: no segment begins with a dot, so none leads upwards.
+  /// A valid file path. No segment starts with a dot, which prevents path traversal.
   private static final Pattern FILE = Pattern.compile("(?:[\\w-][\\w.-]*/)*[\\w-]+(?:\\.[\\w-]+)+");
 
   private static final Map<String, String> TYPES =

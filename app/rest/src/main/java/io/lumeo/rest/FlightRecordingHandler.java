@@ -49,7 +49,7 @@ final class FlightRecordingHandler {
 
   private final Semaphore permit = new Semaphore(1);
 
-  /// Records for the time that the call names, and then sends it.
+  /// Records for the requested duration, then sends the recording.
   ApiResponse handle(RequestContext call) throws IOException {
     var duration = Duration.ofSeconds(call.count("seconds", MAX_SECONDS).orElse(DEFAULT_SECONDS));
     if (!permit.tryAcquire()) {

@@ -77,7 +77,7 @@ final class AuditLogWriter implements RequestAuditor {
     return caller.via() != CallerIdentity.AuthMethod.OWNER;
   }
 
-  /// An intent cannot be left out of the record, so the change that needs it is refused.
+  /// An intent cannot be omitted from the audit log, so the change is rejected instead.
   private void requireUnderRate(CallerIdentity caller) throws StorageException {
     if (isLimited(caller) && refusalsOf(caller).isOverRateAfterIntent(clock.instant())) {
       throw new StorageException.Busy(

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 record DiskFullAuditor(String reason) implements RequestAuditor {
   private static final System.Logger LOG = System.getLogger(DiskFullAuditor.class.getName());
 
-  /// As the C library, SQLite and PostgreSQL say it; Java has no error number.
+  /// The disk-full messages of the C library, SQLite and PostgreSQL; Java does not expose errno.
   private static final Pattern DISK_FULL_MESSAGES =
       Pattern.compile("No space left|quota exceeded|SQLITE_FULL");
 

@@ -5,7 +5,7 @@ import io.lumeo.rest.RequestAuditEvent;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/// Rate-limits each caller's refused and failed requests. Safe for use by several threads.
+/// Rate-limits each caller's rejected and failed requests. Thread-safe.
 final class FailedRequestRateLimiter {
   private static final int MAX_PER_MINUTE = 100;
   private static final int MAX_CONSECUTIVE = 3;
@@ -30,7 +30,7 @@ final class FailedRequestRateLimiter {
     }
   }
 
-  /// Counts one that had an intent, and so took two records.
+  /// Counts a request whose intent was logged, and which therefore used two audit records.
   synchronized void countAfterIntent(RequestAuditEvent event, Instant now) {
     count(event, now);
     if (event.outcome() != RequestAuditEvent.Outcome.DONE) {
@@ -61,12 +61,12 @@ final class FailedRequestRateLimiter {
     return consecutive >= MAX_CONSECUTIVE;
   }
 
-  /// Counts one that was left out of the record.
+  /// Counts a request that was omitted from the audit log.
   synchronized void omit() {
     omitted++;
   }
 
-  /// How many were left out since this was last asked.
+  /// Returns the number of requests omitted since the last call.
   synchronized long takeOmitted() {
     var taken = omitted;
     omitted = 0;

@@ -38,7 +38,7 @@ final class GracefulShutdownHook implements StopSignal {
     }
   }
 
-  /// Says that the command has ended and everything is printed.
+  /// Signals that the command has finished and all output is printed.
   void ended(int code) {
     exitCode.complete(code);
   }

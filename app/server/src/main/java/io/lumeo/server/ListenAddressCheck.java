@@ -30,7 +30,7 @@ final class ListenAddressCheck {
     check.requireUnused(options.nbd().socket());
     try (var _ = check.bind("NBD", options.nbd().address(), "--nbd", "server.pool.nbd");
         var _ = check.bind("REST", options.rest(), "--rest", "server.listen")) {
-      return; // both were there to be taken
+      return; // both addresses were available
     }
   }
 
@@ -59,7 +59,7 @@ final class ListenAddressCheck {
     }
   }
 
-  /// An example, which is free more often than not.
+  /// Suggests another port, which is likely to be free.
   private static int next(int port) {
     return port < 65535 ? port + 1 : port - 1;
   }

@@ -56,7 +56,7 @@ final class LoginCommand implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
-  /// `lumeo up` makes a pool where it finds none.
+  /// `lumeo up` creates a pool if none exists.
   private static String howToStart(Path dir) {
     if (PoolDirectories.containsPool(dir)) {
       return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));

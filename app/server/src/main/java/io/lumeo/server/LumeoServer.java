@@ -46,13 +46,13 @@ public final class LumeoServer implements AutoCloseable {
   private final RestServer rest;
   private final RunningServer self;
 
-  /// Why there are no operations although they were wanted.
+  /// Present if management was requested but could not start because a disk is full.
   private final Optional<DiskFullAuditor> full;
 
   private final List<String> warnings = new ArrayList<>();
   private volatile Optional<WatchdogKeepalive> standby = Optional.empty();
 
-  /// Takes over what is open; the caller closes it if this fails.
+  /// Takes ownership of the open resources; the caller closes them if this fails.
   private LumeoServer(
       Path directory,
       InetSocketAddress address,
@@ -79,14 +79,14 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  /// Opens or makes the pool and starts to serve it, and nothing else.
+  /// Opens or creates the pool and serves it, without a management runtime.
   ///
-  /// @throws StorageException.Busy if the pool is open elsewhere or a port is taken
+  /// @throws StorageException.Busy if the pool is open elsewhere or a port is in use
   public static LumeoServer start(ServerOptions options) throws IOException {
     return start(options, ManagementRuntime.Factory.none());
   }
 
-  /// The same with operations, which start at [#startManagement].
+  /// Starts the server with a management runtime, which is started later by [#startManagement].
   static LumeoServer start(ServerOptions options, ManagementRuntime.Factory factory)
       throws IOException {
     var pool = ServedPool.open(options);
@@ -138,7 +138,7 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  /// Closes what an aborted start has opened; failures of that are reported too.
+  /// Closes the resources of an aborted startup; failures to close are reported too.
   static void close(Closeable begun, Exception failure) {
     try {
       begun.close();
@@ -208,8 +208,8 @@ public final class LumeoServer implements AutoCloseable {
     return pool.map(ServedPool::files).filter(files -> !files.equals(PoolFiles.in(directory)));
   }
 
-  /// Without the note, commands that name the pool by its files get a poorer error; serving goes
-  /// on.
+  /// A missing marker only makes errors less helpful for commands that name the pool by its files,
+  /// so serving continues.
   private void writeServedMarker() {
     var files = filesElsewhere();
     if (files.isEmpty()) {
@@ -263,7 +263,7 @@ public final class LumeoServer implements AutoCloseable {
     return pool.flatMap(served -> served.tcpUri(volume));
   }
 
-  /// Whether the pool was made by this start.
+  /// Whether this startup created the pool.
   public boolean createdPool() {
     return pool.map(ServedPool::isNew).orElse(false);
   }

@@ -55,7 +55,8 @@ public final class PoolNbdExports implements NbdExportProvider {
         .toList();
   }
 
-  /// The empty name asks for a default; there is one when there is one volume.
+  /// An empty name requests the default export, which exists only if the pool has exactly one
+  /// volume.
   @Override
   public NbdExport open(String name) throws IOException {
     var volume = find(name);

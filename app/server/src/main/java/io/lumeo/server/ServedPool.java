@@ -73,9 +73,9 @@ public final class ServedPool implements Closeable {
     }
   }
 
-  /// Opens or makes the pool and starts to serve it.
+  /// Opens or creates the pool and starts serving it.
   ///
-  /// @throws StorageException.Busy if the pool is open elsewhere or a port is taken
+  /// @throws StorageException.Busy if the pool is open elsewhere or a port is in use
   static ServedPool open(ServerOptions options) throws IOException {
     options.check();
     var first = new PoolBootstrapper(options);
@@ -265,7 +265,7 @@ public final class ServedPool implements Closeable {
     return nbdAddress;
   }
 
-  /// Whether the pool was made by this start.
+  /// Whether this startup created the pool.
   boolean isNew() {
     return isNew;
   }

@@ -93,7 +93,7 @@ final class ServerEventPublisher implements MonitoringListener {
         ServerEventBus.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
   }
 
-  /// The first poll is no news.
+  /// The first poll publishes no events.
   private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyTarget commands) {
     var live =
         seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
@@ -157,7 +157,7 @@ final class ServerEventPublisher implements MonitoringListener {
   /// The scan that runs once a second.
   ///
   /// What existed before there were subscribers is not published; all later changes are, even
-  /// before the first scan. For one thread at a time.
+  /// before the first scan. Not thread-safe.
   private final class Scan implements PeriodicJob {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_RECORDS = 100;
@@ -199,7 +199,7 @@ final class ServerEventPublisher implements MonitoringListener {
       return now.plus(INTERVAL);
     }
 
-    /// The lines that are new, in their order.
+    /// Publishes new audit records in order.
     private void record() {
       var last = lastLine();
       if (last > lastPublished) {
@@ -241,7 +241,8 @@ final class ServerEventPublisher implements MonitoringListener {
       return PlanOutcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
     }
 
-    /// Those whose state, severity or remedy changed. A new value is no event.
+    /// Publishes alerts whose state, severity or remedy changed. A changed value alone is not
+    /// published.
     private void alerts() {
       var now = alertsNow();
       now.forEach((id, alert) -> {

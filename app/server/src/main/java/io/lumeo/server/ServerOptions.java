@@ -39,7 +39,7 @@ public record ServerOptions(
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-  /// Those of a command line.
+  /// Creates the options from command-line values.
   public ServerOptions(
       Path directory,
       PoolFiles files,

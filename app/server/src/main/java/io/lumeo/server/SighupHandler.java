@@ -22,7 +22,7 @@ final class SighupHandler implements BooleanSupplier {
     return true;
   }
 
-  /// A process can open this if it has one, and the terminal still is there.
+  /// The device can be opened only while the process has a controlling terminal.
   private static boolean hasTerminal() {
     try {
       Files.newInputStream(TERMINAL).close();

@@ -146,7 +146,7 @@ final class StartupBanner {
     return directory.resolve("token");
   }
 
-  /// Left out where the commands look anyway.
+  /// Omitted for the default directory.
   private String dirOption() {
     return directory.equals(Path.of("lumeo-data")) ? "" : " --dir " + directory;
   }

@@ -565,7 +565,7 @@ class LumeoServerTest extends LumeoServerTestBase {
               () -> LumeoServer.start(options(served, nbd ? taken : free, nbd ? free : taken)))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("%s cannot listen on 127.0.0.1:%d", what, taken.getPort())
-          .hasMessageEndingWith("choose another port, as with %s %d", option, taken.getPort() + 1);
+          .hasMessageEndingWith("choose another port (for example %s %d)", option, taken.getPort() + 1);
     }
     assertThat(served).doesNotExist();
   }
@@ -841,7 +841,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     try (var server = LumeoServer.start(options(PoolFiles.in(directory), format))) {
       var text = new StartupBanner(server, directory, "lumeo").text();
 
-      assertThat(text.lines().anyMatch(line -> line.matches("The disk has only .+ free: .+")))
+      assertThat(text.lines().anyMatch(line -> line.matches("The disk has only .+ free[.] .+")))
           .isEqualTo(less);
     }
     try (var server = start()) {

@@ -180,7 +180,7 @@ class OpenApiConformanceTest {
         if (!known.contains(method)) {
           var reply = server.own(method, path.replaceAll("[{}]", ""), "");
           assertThat(reply.status()).as("%s %s", method, path).isEqualTo(405);
-          assertThat(reply.body()).contains("it takes " + String.join(", ", known));
+          assertThat(reply.body()).contains("allowed methods: " + String.join(", ", known));
         }
       }
     }

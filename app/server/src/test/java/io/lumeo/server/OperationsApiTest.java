@@ -52,8 +52,8 @@ class OperationsApiTest {
         own.file(),
         Files.readString(own.file())
                 .replace(
-                    "\n# Snapshots",
-                    "  - {name: far, kind: pool, directory: %s}\n\n# Snapshots"
+                    "\n# Automatic snapshots",
+                    "  - {name: far, kind: pool, directory: %s}\n\n# Automatic snapshots"
                         .formatted(dir.resolve("far")))
             + """
             policies:

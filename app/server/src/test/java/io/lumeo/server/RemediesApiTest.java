@@ -26,7 +26,7 @@ class RemediesApiTest {
       assertThat(server.ask("POST", path, "", "Authorization", "Bearer " + narrow).status())
           .isEqualTo(403);
       assertThat(server.own("POST", path + "?dryRun=true", "").field("change"))
-          .contains("result=would");
+          .contains("result=dry-run");
       assertThat(server.own("POST", path, "").field("change")).contains("result=done");
 
       assertThat(server.own("POST", path, "").status()).isEqualTo(409);

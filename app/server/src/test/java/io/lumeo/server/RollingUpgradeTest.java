@@ -117,7 +117,7 @@ class RollingUpgradeTest {
             cluster.nodes().directory());
 
     assertThat(failed.exitCode()).isEqualTo(ExitCode.PARTIAL.code());
-    assertThat(failed.output()).contains("ls /none/datanode/datanode-1 has failed");
+    assertThat(failed.output()).contains("ls /none/datanode/datanode-1 failed");
   }
 
   @Test

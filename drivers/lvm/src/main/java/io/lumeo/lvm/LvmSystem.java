@@ -460,7 +460,7 @@ public final class LvmSystem implements StorageSystem {
       try {
         contents.put(device, reader.probe(device));
       } catch (StorageSystemException.CommandFailed e) {
-        throw new NotFound("cannot poll %s: %s".formatted(device, e.getMessage()));
+        throw new NotFound("cannot probe %s: %s".formatted(device, e.getMessage()));
       }
     }
     return contents;

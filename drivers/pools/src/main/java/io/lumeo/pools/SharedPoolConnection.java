@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// A reference-counted connection to a pool. An unserved pool can be open only once, so concurrent
 /// users share one connection and the last closes it.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 final class SharedPoolConnection {
   private final PoolConnector access;
   private final ReentrantLock lock = new ReentrantLock();

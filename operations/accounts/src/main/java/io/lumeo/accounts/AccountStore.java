@@ -260,7 +260,7 @@ final class AccountStore {
     execute("INSERT INTO account_link VALUES (?, ?)", hash, ends.toEpochMilli());
   }
 
-  /// Consumes a link, and says whether it was valid. A wrong guess causes no write.
+  /// Consumes a link and returns whether it was valid. A wrong guess causes no write.
   boolean consumeLink(String hash, Instant now) {
     if (find((_, _) -> true, "SELECT 1 FROM account_link WHERE hash = ?", hash).isEmpty()) {
       return false;

@@ -407,7 +407,7 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// A configured host, also before its first poll. Nothing is asked of it.
+  /// Returns a configured host without contacting it, even before its first poll.
   ManagedHost setup(HostSettings settings) {
     return opened.computeIfAbsent(
         settings,

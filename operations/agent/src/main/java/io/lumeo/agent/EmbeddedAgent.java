@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs an agent on its own thread inside another process. SIGHUP reloads the configuration; the
 /// process decides when to stop.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class EmbeddedAgent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(EmbeddedAgent.class.getName());
 

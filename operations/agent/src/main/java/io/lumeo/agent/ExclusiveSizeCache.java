@@ -35,7 +35,7 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
     return counts;
   }
 
-  /// The counts that a system keeps itself, and tells with its inventory.
+  /// Returns the sizes that the system tracks itself and reports in its inventory.
   public static Map<String, Count> in(Inventory inventory) {
     var counts = new HashMap<String, Count>();
     for (var volume : inventory.volumes()) {

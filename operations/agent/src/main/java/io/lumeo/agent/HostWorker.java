@@ -41,8 +41,8 @@ final class HostWorker {
   /// Maximum age of the inventory; usage is read at every poll.
   private static final Duration INVENTORY_MAX_AGE = Duration.ofMinutes(5);
 
-  /// The same where file systems grow (only the inventory shows their usage), or growth waits for
-  /// free space.
+  /// Maximum age of the inventory if file systems are auto-extended (only the inventory shows their
+  /// usage) or an extension is waiting for free space.
   private static final Duration GROWTH_INVENTORY_MAX_AGE = Duration.ofMinutes(1);
 
   private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(2);
@@ -83,7 +83,7 @@ final class HostWorker {
 
   private long appliedAtInventory;
 
-  /// Whether a plan may be half done: one of an earlier agent, or one that ended in doubt.
+  /// Whether a plan may be partially applied: left by an earlier agent, or with an unknown outcome.
   private volatile boolean isInDoubt = true;
 
   /// Held during a poll: it guards the inventory, and keeps the polls of one host in order.
@@ -270,7 +270,7 @@ final class HostWorker {
     var report = growth.run(fresh);
     isBlocked = growth.isWaiting();
     if (report.mayHaveChanged()) {
-      changed(false); // also where nothing was applied: it was decided from figures that are old
+      changed(false); // even if nothing was applied, because the decision used stale figures
     }
   }
 
@@ -328,9 +328,9 @@ final class HostWorker {
         : Stream.of(Duration.ofSeconds((long) (use.freeBytes() * 3600.0 / rate)));
   }
 
-  /// Makes the snapshots that are due, and deletes what is no longer kept.
+  /// Creates due snapshots and deletes expired ones.
   ///
-  /// @return when the next is due
+  /// @return when the next snapshot is due
   Instant snapshot() throws StorageSystemException, IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(MIN_POLL_INTERVAL);

@@ -27,7 +27,7 @@ public record InstallationId(String id) {
 
   /// Reads the id from a state, creating one if there is none.
   ///
-  /// @throws StateException if a newer program wrote the state
+  /// @throws StateException if a newer version wrote the state
   public static InstallationId open(StateDatabase database, RandomGenerator random)
       throws StateException {
     database.migrate(COMPONENT, SCRIPTS);

@@ -50,7 +50,7 @@ public final class InstrumentedCommands implements CommandRunner {
   }
 
   /// Commands sent together with a poll because their results are needed right after it. On a
-  /// remote host each would otherwise cost a session and a round trip. For one thread.
+  /// remote host each would otherwise cost a session and a round trip. Not thread-safe.
   public static final class Prefetch {
     private final List<HostCommand> wanted;
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Persistent store of the agent's open problems; an input of alerts. Each has the arguments `host`
 /// and `since`.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class ProblemStore {
   private static final String COMPONENT = "problems";
   private static final List<String> SCRIPTS =
@@ -42,7 +42,7 @@ public final class ProblemStore {
 
   /// The problems in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer program wrote it
+  /// @throws StateException if a newer version wrote it
   public static ProblemStore open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     var problems = new ProblemStore(database);

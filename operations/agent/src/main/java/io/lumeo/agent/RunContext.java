@@ -36,7 +36,7 @@ public record RunContext(
     Set<String> inspected,
     BooleanSupplier stopping) {
 
-  /// For a run by hand, which trusts the clock.
+  /// Creates the context of a manual run, which trusts the clock.
   public RunContext(
       ManagedHost host, AgentState state, ForecastSource forecasts, BooleanSupplier stopping) {
     this(host, state, forecasts, () -> Duration.ZERO, ConcurrentHashMap.newKeySet(), stopping);

@@ -15,7 +15,7 @@ import org.jdbi.v3.core.Handle;
 
 /// Persistent history of runs, so that a restart neither repeats nor loses one.
 ///
-/// What is written is durable when the method returns. Safe for use by several threads.
+/// What is written is durable when the method returns. Thread-safe.
 public final class RunHistory {
   private static final String COMPONENT = "runs";
   private static final List<String> SCRIPTS =
@@ -63,7 +63,7 @@ public final class RunHistory {
 
   /// The runs in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer program wrote it
+  /// @throws StateException if a newer version wrote it
   public static RunHistory open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new RunHistory(database);
@@ -232,7 +232,7 @@ public final class RunHistory {
     return counts;
   }
 
-  /// Forgets runs that ended before `before`, but for the last and the last success of each task.
+  /// Deletes runs that ended before `before`, except each task's last run and last successful run.
   public void prune(Instant before) {
     database.write(handle ->
         handle.execute(

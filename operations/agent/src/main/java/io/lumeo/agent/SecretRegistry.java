@@ -14,8 +14,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// The secret values to redact from the audit log, collected when a configuration is applied and
-/// whenever one is read. Old values stay, since a late response may contain them. Safe for use by
-/// several threads.
+/// whenever one is read. Old values stay, since a late response may contain them. Thread-safe.
 public final class SecretRegistry {
   private final SecretReader secrets;
   private final Set<String> texts = ConcurrentHashMap.newKeySet();

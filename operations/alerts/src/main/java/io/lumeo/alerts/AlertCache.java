@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /// restarts; while it is unwritable, as on a full disk, alerts are still sent from here, and only
 /// once. The file catches up when it is writable again.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 final class AlertCache {
   private static final System.Logger LOG = System.getLogger(AlertCache.class.getName());
 
@@ -20,7 +20,7 @@ final class AlertCache {
   private final TreeMap<Long, OutboxEntry> outbox = new TreeMap<>();
   private AlertState state;
 
-  /// The number of the last entry: none is given twice.
+  /// The last entry number; numbers are never reused.
   private long lastNumber;
 
   private boolean isBehind;

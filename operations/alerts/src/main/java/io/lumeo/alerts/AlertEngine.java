@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// when that says so.
 ///
 /// Delivery is at least once, across crashes, in order per channel, until the retries are used up;
-/// every attempt is reported. Safe for use by several threads.
+/// every attempt is reported. Thread-safe.
 public final class AlertEngine {
   private static final Duration RESEND_INTERVAL = Duration.ofMinutes(1);
   private static final WebhookSender PINGER =
@@ -185,10 +185,10 @@ public final class AlertEngine {
     }
   }
 
-  /// Delivers all that is due, in order per receiver and in parallel across receivers, and waits
-  /// for it. One call never sends a message twice.
+  /// Delivers all due messages, in order per receiver and in parallel across receivers, and waits
+  /// for completion. One call never sends a message twice.
   ///
-  /// @return when something will be due next; nothing if all is delivered
+  /// @return when the next delivery is due; empty if none is pending
   public Optional<Instant> deliver() {
     deliveryLock.lock();
     try {
@@ -229,7 +229,7 @@ public final class AlertEngine {
             () -> send(entry));
     delivery.retryAt().ifPresentOrElse(at -> cache.delay(entry, at), () -> cache.remove(entry));
     var before = counts.getOrDefault(receiver, new ChannelStats(0, 0, false));
-    var after = before.plus(delivery.result()); // of one receiver there is one delivery at a time
+    var after = before.plus(delivery.result()); // each receiver has at most one delivery in progress
     counts.put(receiver, after);
     if (after.isFailing() != before.isFailing()) {
       cache.recordFailing(receiver, after.isFailing());
@@ -292,7 +292,7 @@ public final class AlertEngine {
     store.add(silence);
   }
 
-  /// Ends a silence, and says whether there was one.
+  /// Ends a silence and returns whether it existed.
   public boolean endSilence(String id) {
     return store.removeSilence(id);
   }
@@ -302,7 +302,7 @@ public final class AlertEngine {
     return cache.isBehind();
   }
 
-  /// How deliveries went since the start, as observations.
+  /// Returns delivery statistics since startup as metric samples.
   public List<MetricSample> observations() {
     var observations = new ArrayList<MetricSample>();
     var current = setup;

@@ -151,7 +151,8 @@ public final class AlertEvaluator {
           case RESOLVED -> false;
           // Every agent starts without measurements.
           case PENDING -> rule.code() != ProblemCode.METRIC_ABSENT;
-          // An alert that falls although its value has not is no longer observed at all.
+          // If an alert is clearing although its value has not dropped, its metric is no longer
+          // reported.
           case FIRING -> alert.fallingSince() == null || reached < alert.level();
         };
     return holds && reached >= 0
@@ -243,7 +244,8 @@ public final class AlertEvaluator {
     }
   }
 
-  /// The alerts from before, then one for each thing that has just crossed a threshold.
+  /// Returns the existing alerts, followed by a new one for each subject that has just crossed a
+  /// threshold.
   private List<Alert> known(AlertState previous, Map<Key, RuleSample> seen) {
     var known = new ArrayList<>(previous.alerts());
     var before = previous.alerts().stream().map(Key::of).collect(Collectors.toSet());

@@ -77,7 +77,7 @@ public record AlertFix(
     };
   }
 
-  /// The size that something has afterwards; null where no size changes.
+  /// The size after the fix; null if the fix changes no size.
   public @Nullable Long sizeBytes() {
     return switch (change) {
       case Change.ExtendVolume to -> Long.valueOf(to.sizeBytes());

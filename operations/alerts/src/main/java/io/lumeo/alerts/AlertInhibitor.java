@@ -51,7 +51,7 @@ record AlertInhibitor(Map<String, AlertRule> rules) {
     return List.copyOf(leading.values());
   }
 
-  /// An alert that only waits for its end must not hide one that holds.
+  /// An alert that is about to resolve must not inhibit one whose condition still holds.
   private int stage(Alert alert) {
     return switch (alert.phase()) {
       case FIRING -> rule(alert).reached(alert.labels(), alert.value(), alert.level()) < 0 ? 1 : 0;

@@ -102,7 +102,7 @@ public final class AlertStore {
       return new OutboxEntry(number, receiver, message, newBody, attempts, now, due);
     }
 
-    /// After an attempt that failed.
+    /// Returns this entry rescheduled after a failed attempt.
     OutboxEntry delayed(Instant until) {
       return new OutboxEntry(number, receiver, message, body, attempts + 1, queuedAt, until);
     }
@@ -208,7 +208,7 @@ public final class AlertStore {
             receiver));
   }
 
-  /// The receivers that were not reached the last time.
+  /// Returns the receivers whose last delivery failed.
   List<String> failing() {
     return database.read(handle ->
         handle.select("SELECT receiver FROM alert_channel_failing").mapTo(String.class).list());
@@ -233,7 +233,7 @@ public final class AlertStore {
     return Json.writeString(silence.matchers().stream().map(LabelMatcher::toString).toList());
   }
 
-  /// Whether there was one with this id.
+  /// Removes a silence and returns whether it existed.
   boolean removeSilence(String id) {
     return database.write(handle -> handle.execute("DELETE FROM alert_silence WHERE id = ?", id))
         > 0;

@@ -55,7 +55,7 @@ public final class AuditIndex {
 
   /// The index in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer program wrote it
+  /// @throws StateException if a newer version wrote it
   static AuditIndex open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new AuditIndex(database);

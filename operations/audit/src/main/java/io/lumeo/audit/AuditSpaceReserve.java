@@ -111,7 +111,7 @@ public final class AuditSpaceReserve {
 
   /// Whether a disk is full and less than half of its reserve is left.
   ///
-  /// @throws IOException if a directory cannot be looked at
+  /// @throws IOException if a directory cannot be read
   public boolean isHalfSpent() throws IOException {
     return onePerDisk().stream()
         .anyMatch(directory -> isFull(directory) && heldBytes(directory) < SIZE_BYTES / 2);

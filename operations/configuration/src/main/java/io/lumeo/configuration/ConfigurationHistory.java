@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
-/// The version history of the configuration, with times, authors and reasons. Safe for use by
-/// several threads.
+/// The version history of the configuration, with times, authors and reasons. Thread-safe.
 public final class ConfigurationHistory {
   private static final String COMPONENT = "configuration";
   private static final List<String> SCRIPTS =
@@ -55,7 +54,7 @@ public final class ConfigurationHistory {
 
   /// The history in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer program wrote it
+  /// @throws StateException if a newer version wrote it
   public static ConfigurationHistory open(StateDatabase database, InstantSource clock)
       throws StateException {
     database.migrate(COMPONENT, SCRIPTS);

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Holds and reloads the current configuration. A bad file is refused and the old one stays. Safe
-/// for use by several threads.
+/// Holds and reloads the current configuration. A bad file is refused and the old one stays.
+/// Thread-safe.
 public final class ConfigurationLoader {
   private final ConfigurationDirectory directory;
   private final ConfigurationReader reader;

@@ -329,8 +329,8 @@ public final class TimeSeriesStore {
         .orElse(0L);
   }
 
-  /// One range for each series: the table lies in the order of series. Does nothing when no period
-  /// is known that is older than `oldest`.
+  /// Deletes one range per series, because the table is ordered by series. Does nothing if no known
+  /// period is older than `oldest`.
   private static void deletePeriods(
       Handle handle, String table, SampleResolution resolution, long oldest) {
     var deleted =

@@ -10,8 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jdbi.v3.core.Handle;
 
-/// Persistent store of all `lumeo tune` results, used by reports and recommendations. Safe for use
-/// by several threads.
+/// Persistent store of all `lumeo tune` results, used by reports and recommendations. Thread-safe.
 public final class TuningResultStore {
   private static final List<String> SCHEMA =
       List.of(

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 final class StableHash {
   private StableHash() {}
 
-  /// A number from 0 up to and without `bound`, which is at least 1.
+  /// Returns a hash from 0 (inclusive) to `bound` (exclusive); `bound` must be at least 1.
   static long below(String text, long bound) {
     return Long.remainderUnsigned(of(text), bound);
   }

@@ -65,7 +65,7 @@ final class StateLock implements AutoCloseable {
     try {
       return channel.tryLock(OWNER_BYTE, 1, false) != null;
     } catch (OverlappingFileLockException e) {
-      return false; // another part of this process has it
+      return false; // the lock is held elsewhere in this process
     }
   }
 

@@ -42,7 +42,7 @@ class BenchmarkReportTest {
     var added = report.renewed(old, new BenchmarkReport.Section("The server", List.of(figure)));
     assertThat(added)
         .startsWith(old.substring(0, old.indexOf("\n## Remarks")))
-        .contains("## The server\n\nMeasured on 2026-12-19: processor: two.\n\n| what")
+        .contains("## The server\n\nMeasured on 2026-12-19: processor: two.\n\n| measurement")
         .contains("- **a thing never remarked on** " + UNKNOWN);
 
     var renewed = report.renewed(added, new BenchmarkReport.Section("Over NBD", List.of(figure)));

@@ -311,7 +311,9 @@ final class DriverContract {
 
   private static PlanOutcome apply(StorageSystem system, Change change)
       throws StorageSystemException {
-    return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
+    try { return system.apply(system.planFromCachedState(change), ProgressMonitor.none()); } catch (StorageSystemException.StalePlan _) {
+// The history also changes storage behind the driver. Plan again, as the change pipeline does.
+return system.apply(system.plan(change), ProgressMonitor.none()); }
   }
 
   private static Volume find(DriverFixture site, String uuid) throws StorageSystemException {

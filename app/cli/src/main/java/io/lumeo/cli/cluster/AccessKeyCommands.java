@@ -38,7 +38,7 @@ public final class AccessKeyCommands {
     this.session = session;
   }
 
-  /// The entry of the group.
+  /// Returns the definition of this command group.
   public static SubcommandDefinition entry(CliSession session) {
     return new SubcommandDefinition(
         "access-key", "Manage a cluster's S3 access keys.", () -> new AccessKeyCommands(session));

@@ -34,7 +34,7 @@ public final class ClusterCommands {
     this.session = session;
   }
 
-  /// The entry of the group, with its administrative commands.
+  /// Returns the definition of this command group and its administrative commands.
   public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
         new SubcommandDefinition(

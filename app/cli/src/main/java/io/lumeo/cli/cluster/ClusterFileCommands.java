@@ -33,7 +33,7 @@ public final class ClusterFileCommands {
     this.session = session;
   }
 
-  /// The entry of the group.
+  /// Returns the definition of this command group.
   public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
         new SubcommandDefinition(

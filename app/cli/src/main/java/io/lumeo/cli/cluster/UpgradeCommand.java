@@ -61,7 +61,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     this.session = session;
   }
 
-  /// Its entry among the commands.
+  /// Returns the definition of this command.
   public static SubcommandDefinition entry(CliSession session) {
     return new SubcommandDefinition(
         "cluster upgrade",

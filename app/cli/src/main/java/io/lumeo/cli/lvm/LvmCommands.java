@@ -10,7 +10,8 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class LvmCommands {
   private LvmCommands() {}
 
-  /// Its entry. Where no system is named it means this host's LVM, also in a pool's directory.
+  /// Returns the command definition. The default system is this host's LVM, even in a pool
+  /// directory.
   public static SubcommandDefinition entry(CliSession session) {
     return new SubcommandDefinition(
         "lvm", "Manage LVM activation, volume groups and thin pools.", () -> lvm(session));

@@ -50,7 +50,7 @@ abstract class AbstractSnapshotCommand implements Callable<Integer> {
     return print(report, List.of());
   }
 
-  /// @param notes further lines, for people only
+  /// @param notes additional lines, printed only in human-readable formats
   int print(SnapshotReport found, List<String> notes) {
     var lines = found.results().stream().map(OperationResultRow::of).toList();
     var printer = session.printer(options);
@@ -64,7 +64,7 @@ abstract class AbstractSnapshotCommand implements Callable<Integer> {
     return OperationResultRow.exitCode(lines);
   }
 
-  /// Which snapshot a time has selected.
+  /// Describes the snapshot that was selected by time.
   private Optional<String> selection(SnapshotReport found) {
     var path = address.path();
     var taken = found.snapshot().createdAt();

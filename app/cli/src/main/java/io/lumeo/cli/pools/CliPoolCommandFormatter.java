@@ -119,7 +119,7 @@ public final class CliPoolCommandFormatter implements PoolCommandFormatter {
 
   private static List<String> tagged(Collection<String> tags, List<String> arguments) {
     var all = new ArrayList<>(arguments);
-    // The command adds Lumeo's own tags by itself, and refuses them from a person.
+    // The command adds reserved tags automatically and rejects them as user input.
     new TreeSet<>(VolumeTags.withoutReserved(tags)).forEach(tag -> option(all, "--tag", tag));
     return all;
   }

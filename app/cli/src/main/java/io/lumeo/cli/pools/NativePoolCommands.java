@@ -9,7 +9,7 @@ import java.util.List;
 public final class NativePoolCommands {
   private NativePoolCommands() {}
 
-  /// Their entries.
+  /// Returns the definitions of these commands.
   public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
         new SubcommandDefinition(

@@ -12,7 +12,7 @@ final class TerminalDetector {
 
   private TerminalDetector() {}
 
-  /// Whether the output goes elsewhere and the errors to a person, as in `lumeo pool dump > file`.
+  /// Whether stdout is redirected while stderr is a terminal, as in `lumeo pool dump > file`.
   static boolean isOnlyStderrATerminal() {
     return !isTerminal(OUTPUT) && isTerminal(ERRORS);
   }

@@ -82,7 +82,7 @@ final class SnapshotCommands {
     return session.print(options, snapshots.create(arguments.getFirst().system(), requested));
   }
 
-  /// @param name null for one with the time
+  /// @param name null to generate a name from the time
   private record SnapshotArgument(StorageAddress origin, @Nullable String name) {}
 
   private static List<SnapshotArgument> parseSnapshots(List<StorageAddress> arguments)
@@ -161,7 +161,8 @@ final class SnapshotCommands {
     session.printer(options).list(changes, CHANGES);
   }
 
-  /// The second address is looked up on the system of the first, where a namesake may be.
+  /// The second address is resolved on the first one's system, which may have a different object
+  /// with the same name.
   private static void requireSameSystem(StorageAddress first, @Nullable StorageAddress second)
       throws StorageException {
     if (second != null && !second.system().isEmpty() && !second.system().equals(first.system())) {

@@ -17,7 +17,7 @@ public final class StorageCommands {
 
   private StorageCommands() {}
 
-  /// Their entries.
+  /// Returns the definitions of these commands.
   public static List<SubcommandDefinition> entries(CliSession session) {
     var clone = "Create a writable clone of a snapshot or volume.";
     return List.of(

@@ -100,7 +100,7 @@ final class VolumeCommands {
     return argument == null ? option : argument;
   }
 
-  /// Both or none.
+  /// Encryption options, which must be given together.
   static final class Encryption {
     @Option(names = "--encrypt", required = true, description = "Encrypt the volume with LUKS2.")
     boolean encrypt;

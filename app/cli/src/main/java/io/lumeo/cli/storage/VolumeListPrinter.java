@@ -80,7 +80,7 @@ final class VolumeListPrinter {
         .list(list(address, exact, VolumeNameResolver::isTrashed).volumes().rows(), columns);
   }
 
-  /// Prints all of one volume, counted now.
+  /// Prints the details of one volume, with freshly measured space usage.
   void show(VolumeLookup ref) throws StorageSystemException, IOException {
     session
         .printer(options)

@@ -39,7 +39,7 @@ public record ChangeResultView(
   static ChangeResultView of(ChangeReport report, CallerIdentity caller, Instant begunAt) {
     var ended = report.results().getFirst();
     var plan = ended.view();
-    // A token for some volumes learns nothing of policies.
+    // A token restricted to some volumes must not see policies.
     if (!report.deselections().isEmpty() && caller.canAccess(List.of("policies"))) {
       var notes = new ArrayList<>(plan.notes());
       for (var lost : report.deselections()) {

@@ -90,7 +90,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
     System.exit(ExitCode.OK.code());
   }
 
-  /// No clean stop, which would act on a state that is not to be trusted. The cluster is made to
+  /// Skips the clean shutdown, which would act on unreliable state. The cluster is designed to
   /// survive a crash.
   private static void die(Throwable failure) {
     try {

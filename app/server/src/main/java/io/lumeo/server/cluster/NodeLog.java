@@ -25,7 +25,7 @@ public final class NodeLog implements Closeable {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS").withZone(ZoneId.systemDefault());
 
-  /// What could forge a line or control a terminal.
+  /// Characters that could forge a log line or control a terminal.
   private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private static final AtomicReference<Optional<NodeLog>> CURRENT =
@@ -83,7 +83,8 @@ public final class NodeLog implements Closeable {
     append(line(Instant.now(), level, message).getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Goes on in a new file if the old one was renamed. Until that is open, lines go to the old one.
+  /// Switches to a new file if the old one was renamed. Lines go to the old file until the new one
+  /// is open.
   void reopen() {
     try {
       open();

@@ -23,12 +23,11 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// The nodes of `lumeo cluster up` as child processes. It tells when one ends, starts it again
-/// after a while, and keeps the directory's NBD socket on a gateway that runs.
+/// Runs the nodes of `lumeo cluster up` as child processes. It reports nodes that exit, restarts
+/// them after a delay, and keeps the directory's NBD socket pointed at a running gateway.
 ///
-/// Each child has a session of its own, so that Ctrl-C reaches only this process, which stops them
-/// in order. If this process is killed, their standard input ends, and they stop by themselves.
-/// Thread-safe.
+/// Each child has its own session, so Ctrl-C reaches only this process, which stops them in order.
+/// If this process is killed, the children stop when their standard input closes. Thread-safe.
 final class NodeProcessSupervisor implements Closeable {
   private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
@@ -85,7 +84,7 @@ final class NodeProcessSupervisor implements Closeable {
     }
   }
 
-  /// From now on, starts nodes again that end.
+  /// Starts restarting nodes that exit.
   synchronized void supervise() {
     cluster.nodes().forEach(this::watch);
   }
@@ -138,7 +137,7 @@ final class NodeProcessSupervisor implements Closeable {
                 : "failed (see %s)".formatted(log(node));
     print("%s %s; restarting in %s".formatted(node.id(), how, UnitFormat.format(restartAfter)));
     try {
-      // The number will be another process's.
+      // The pid may be reused by another process.
       Files.deleteIfExists(node.dataDirectory().resolve("pid"));
       route();
     } catch (IOException e) {

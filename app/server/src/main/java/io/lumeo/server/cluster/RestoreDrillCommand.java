@@ -58,8 +58,8 @@ public final class RestoreDrillCommand implements Callable<Integer> {
     this.console = console;
   }
 
-  /// The report says at first that the drill has not ended, so that an old success never stands for
-  /// this one.
+  /// First marks the report as unfinished, so that an earlier success is never mistaken for this
+  /// drill's result.
   @Override
   public Integer call() throws IOException {
     long began = System.nanoTime();

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// before the intent and removed after the outcome. The note names the process, since a live
 /// process closes its own changes.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class ChangeRecorder {
 
   private static final String COMPONENT = "ledger";
@@ -102,7 +102,7 @@ public final class ChangeRecorder {
 
   /// Opens an agent's recorder.
   ///
-  /// @throws StateException if a newer program wrote the state file
+  /// @throws StateException if a newer version wrote the state file
   public static ChangeRecorder open(AuditLog audit, StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
@@ -115,7 +115,7 @@ public final class ChangeRecorder {
     return new ChangeRecorder(audit, database, inProgress, user);
   }
 
-  /// Which disk is too full for the record, if one is.
+  /// Describes the disk that is too full for the audit log, if any.
   Optional<String> shortage() {
     return audit.reserve().shortage();
   }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// A new service has no audit record, guards or listeners. Services derived from it share its
 /// listeners. Safe for use by several threads.
 public final class ChangeService {
-  /// How often a change is planned when the pool changes concurrently.
+  /// Maximum planning attempts when the pool changes concurrently.
   private static final int MAX_ATTEMPTS = 3;
 
   private final TimeSource time;
@@ -68,7 +68,7 @@ public final class ChangeService {
       return false;
     }
 
-    /// Which disk is too full for the record, if one is.
+    /// Describes the disk that is too full for the audit log, if any.
     default Optional<String> shortage() {
       return Optional.empty();
     }
@@ -397,7 +397,8 @@ public final class ChangeService {
     return new PlanOutcome(plan.id(), PlanOutcome.Result.UNCHANGED, List.of(), effects, List.of());
   }
 
-  /// Applies a person's plan. Its steps say what is done, where a run gives a reason.
+  /// Applies a user's plan. Its steps serve as the description, whereas a scheduled run supplies a
+  /// reason.
   private PlanOutcome applyOrThrow(
       StorageSystem system,
       ChangeAuthor author,

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// A change without a plan whose intent is in the audit log. The intent's `decision` names this
 /// process, so that others can tell a running change from an interrupted one.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class PendingChange {
   /// Process id, start ticks, and a random number.
   private static final Pattern DECISION = Pattern.compile("process-(\\d{1,18})-(\\d{1,18})-\\w+");

@@ -43,7 +43,7 @@ public final class PlanRecovery {
   /// Recovers what it can. The rest is reported as a problem and retried next time.
   ///
   /// @return whether nothing is left
-  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   public boolean recover() throws StorageSystemException, IOException {
     return recover(null) != RecoveryResult.PARTIAL;

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 
 /// Hourly change rates of volumes, measured from their classic snapshots' stores and used to size
 /// the next store. Kept in the state file, since there is often no snapshot left when the next is
-/// made. Safe for use by several threads.
+/// made. Thread-safe.
 public final class ChangeRateStore {
   private static final String COMPONENT = "change-rates";
   private static final List<String> SCRIPTS =
@@ -42,7 +42,7 @@ public final class ChangeRateStore {
 
   /// Opens the store, and creates its tables if needed.
   ///
-  /// @throws StateException if a newer program wrote the state file
+  /// @throws StateException if a newer version wrote the state file
   public static ChangeRateStore open(StateDatabase database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRateStore(database);

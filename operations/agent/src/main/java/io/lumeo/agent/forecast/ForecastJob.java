@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
-/// Forecasts everything that can fill up: hourly, and at once for new objects. Safe for use by
-/// several threads, of which one at a time performs.
+/// Forecasts the usage of every resource that can fill up: hourly, and immediately for new objects.
+/// Thread-safe, but only one thread may run the job at a time.
 public final class ForecastJob implements PeriodicJob {
   private static final Duration INTERVAL = Duration.ofHours(1);
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);

@@ -15,8 +15,7 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Forecasts for growth decisions, combining the long-term trend with current bursts. Safe for use
-/// by several threads.
+/// Forecasts for growth decisions, combining the long-term trend with current bursts. Thread-safe.
 ///
 /// @param hosts the status of a host, by its name
 /// @param outlooks the forecast of a host, by its name

@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// Finds policy changes that affect pool growth in the configuration history: added or removed
-/// policies, and changed schedules, retention or volumes. Safe for use by several threads.
+/// policies, and changed schedules, retention or volumes. Thread-safe.
 public final class PolicyChangeDetector {
   private final StateDatabase database;
 

@@ -134,7 +134,7 @@ public final class MigrationCutover {
         });
   }
 
-  /// Only a finish makes them, so the answer holds for as long as the locks do.
+  /// Only a cutover creates them, so the result stays valid while the locks are held.
   private boolean hasDrafts(Inventory side) {
     return side.volumes().stream().anyMatch(one -> one.tags().contains(migration.tag()));
   }
@@ -146,7 +146,7 @@ public final class MigrationCutover {
       stages.accept(Stage.CATCHING_UP);
       var _ = run.catchUp(progress);
     } else if (migration.isFenced(sourceState)) {
-      return; // a finish that was killed has stopped it
+      return; // an interrupted cutover has already stopped it
     }
     var context = run.context();
     checkCancelled();
@@ -367,7 +367,7 @@ public final class MigrationCutover {
         targetState.inventory());
   }
 
-  /// The new volume may have been in use for days, if a finish was killed.
+  /// If a cutover was killed, the new volume may have been in use for days.
   private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
     return new StorageSystemException.Refused(
         ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"

@@ -49,7 +49,7 @@ public final class MigrationLocks implements AutoCloseable {
     }
   }
 
-  /// Copying comes last: no new snapshot then keeps the agent at it.
+  /// The copy lock comes last, so that no new snapshot can keep the agent copying.
   static List<String> all(VolumeMigration migration) {
     return List.of(ofSnapshots(migration), migration.copies().id(), ofCopying(migration));
   }

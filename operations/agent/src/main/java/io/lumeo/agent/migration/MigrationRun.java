@@ -366,9 +366,9 @@ public record MigrationRun(
     }
   }
 
-  /// Deletes what a finish has made that did not come to give the new volume its name.
+  /// Deletes the objects left by a cutover that ended before the new volume got its final name.
   ///
-  /// @return what stays, in sentences
+  /// @return messages describing the objects that remain
   List<String> deleteDrafts() throws StorageSystemException {
     var here = readSource();
     unmarkDeparture(here);
@@ -381,9 +381,9 @@ public record MigrationRun(
     return left;
   }
 
-  /// Deletes what the policy has made on both sides.
+  /// Deletes the policy's snapshots on the source and the target.
   ///
-  /// @return what stays, in sentences
+  /// @return messages describing the objects that remain
   List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageSystemException {
     var left =
         new ArrayList<>(

@@ -24,7 +24,7 @@ public record MigrationStatus(
   public enum State {
     COPYING,
     PAUSED,
-    /// A finish has begun and not ended.
+    /// A cutover has started but not completed.
     FINISHING,
     /// A host could not be read.
     UNKNOWN

@@ -149,7 +149,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
     return volumeIn(here).filter(volume -> volume.tags().contains(departureTag())).isPresent();
   }
 
-  /// Whether the new volume has ever had its name, whatever has become of it since.
+  /// Whether the new volume ever received its final name, regardless of later changes.
   boolean isCommitted(Inventory here, CopyTarget there) {
     var draft = draftName(there);
     return createdIn(there).anyMatch(volume -> !volume.name().equals(draft))

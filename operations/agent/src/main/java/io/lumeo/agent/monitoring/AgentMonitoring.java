@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
 /// The agent's monitoring: collects metrics at each poll, and runs forecasts, alerts, reports and
 /// the Prometheus endpoint. Configuration changes apply from the next round.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class AgentMonitoring implements MonitoringListener {
   private static final System.Logger LOG = System.getLogger(AgentMonitoring.class.getName());
 
@@ -277,7 +277,7 @@ public final class AgentMonitoring implements MonitoringListener {
 
   /// Generates and stores a report now.
   ///
-  /// @param name of a report of the configuration; all of everything if there is none
+  /// @param name of a report of the configuration; empty for a full report
   /// @throws IllegalArgumentException if the configuration has no such report
   /// @throws IOException if it cannot be written
   public GeneratedReport generateReport(Optional<String> name, Duration period, Instant now)
@@ -293,9 +293,9 @@ public final class AgentMonitoring implements MonitoringListener {
     page.write(out, clock.instant(), excluded);
   }
 
-  /// A report of this moment.
+  /// Generates a report as of now.
   ///
-  /// @param from the beginning of the time it is about
+  /// @param from the start of the reporting period
   ReportData report(ReportSettings settings, Instant from, Instant now) {
     return reports.generate(configuration.get(), settings, from, now);
   }
@@ -305,7 +305,7 @@ public final class AgentMonitoring implements MonitoringListener {
     alerting.silence(silence);
   }
 
-  /// Ends a silence, and says whether there was one.
+  /// Ends a silence and returns whether there was one.
   public boolean endSilence(String id) {
     return alerting.endSilence(id);
   }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /// notifications and policy pings, and updates the Prometheus page. Alerts and messages that wait
 /// are in the state file: a restart loses none.
 ///
-/// Safe for use by several threads, of which one at a time performs.
+/// Thread-safe, but only one thread may run the job at a time.
 final class AlertEvaluationJob implements PeriodicJob {
   private final AgentState state;
   private final Inputs inputs;
@@ -125,7 +125,7 @@ final class AlertEvaluationJob implements PeriodicJob {
     }
   }
 
-  /// It plans by what was seen of the host, so that no alert waits for one.
+  /// The advisor uses the cached host state, so that alerts never wait for a host.
   private Optional<RemedyAdvisor> advisor(String host) {
     if (!(inputs.monitors().status(host).map(HostStatus::lastPoll).orElse(null)
         instanceof PollResult.Success seen)) {

@@ -31,8 +31,8 @@ record BenchmarkLimits(List<TuningResult> results) {
   /// More classic snapshots were not measured, and cost more.
   private static final int MAX_SNAPSHOTS = 2;
 
-  /// @param reads a second, when nothing is written
-  /// @param writes a second, when nothing is read
+  /// @param reads reads per second with no concurrent writes
+  /// @param writes writes per second with no concurrent reads
   private record Limit(String layout, double reads, double writes) {}
 
   /// The newest benchmark results of all machines, if any.
@@ -48,7 +48,7 @@ record BenchmarkLimits(List<TuningResult> results) {
         .toList();
   }
 
-  /// Those of a host's machine.
+  /// Returns the limits measured on a host's machine.
   static BenchmarkLimits of(List<TuningResult> all, HostStatus host) {
     var machine = host.lastPoll().host().commands().host();
     return new BenchmarkLimits(all.stream().filter(one -> one.machine().equals(machine)).toList());

@@ -30,9 +30,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Runs the doctor's checks on each host for the alerts: every quarter of an hour, and when its
-/// health changes. A system that is cheap to ask is checked at the poll interval. Safe for use by
-/// several threads.
+/// Runs health checks on each host for alerting: every 15 minutes, and when the host's health
+/// changes. Systems that are cheap to query are checked at the poll interval. Thread-safe.
 final class HealthCheckJob implements PeriodicJob {
   private static final System.Logger LOG = System.getLogger(HealthCheckJob.class.getName());
   private static final Duration INTERVAL = Duration.ofMinutes(15);

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// Turns one host's polls into usage samples and I/O rates. Keeps the last minutes in memory for
 /// burst and performance rules.
 ///
-/// Safe for use by several threads, of which one at a time polls.
+/// Thread-safe, but only one thread may poll at a time.
 final class HostMonitor {
-  /// As far back as rules on bursts and performance look, and a little.
+  /// Slightly longer than the window of the burst and performance rules.
   static final Duration WINDOW = Duration.ofMinutes(12);
 
   private final DiskCounterSource disks;
@@ -150,7 +150,7 @@ final class HostMonitor {
     used.values().forEach(samples -> samples.removeIf(sample -> isForgotten(sample.at(), now)));
   }
 
-  /// What is later than now is dropped too: the clock was set back.
+  /// Samples in the future are dropped too: the clock was set back.
   private static boolean isForgotten(Instant at, Instant now) {
     return !at.isAfter(now.minus(WINDOW)) || at.isAfter(now);
   }

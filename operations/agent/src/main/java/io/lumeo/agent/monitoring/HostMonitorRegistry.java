@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Collects and stores the metrics of every host at each poll. Safe for use by several threads.
+/// Collects and stores the metrics of every host at each poll. Thread-safe.
 public final class HostMonitorRegistry implements PollListener {
 
   private final TimeSeriesStore samples;

@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The latest poll, inventory and recent measurements of one host. A value.
+/// The latest poll, inventory and recent measurements of one host.
 ///
-/// @param lastPoll the latest
-/// @param inventory the latest there is, or null if there never was one
-/// @param used what was used in the last minutes, of what fills, oldest first
-/// @param burns how fast each of those fills now
-/// @param loads what volumes did in the last minutes, by uuid, oldest first
+/// @param lastPoll the latest poll
+/// @param inventory the latest inventory, or null if none was ever read
+/// @param used recent usage samples of each resource that can fill up, oldest first
+/// @param burns the current fill rate of each such resource
+/// @param loads recent I/O load by volume uuid, oldest first
 /// @param problem why the kernel's counters could not be read, or empty
 public record HostStatus(
     PollResult lastPoll,

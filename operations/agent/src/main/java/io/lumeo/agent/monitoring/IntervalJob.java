@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// A job that runs at startup and then at a fixed interval. For one thread at a time.
+/// A job that runs at startup and then at a fixed interval. Not thread-safe.
 public final class IntervalJob implements PeriodicJob {
   private final String name;
   private final Duration every;

@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Learns each volume's usual IOPS per hour of the week, once a day. Safe for use by several
-/// threads, of which one at a time performs.
+/// Computes each volume's IOPS baseline per hour of the week, once a day. Thread-safe, but only one
+/// thread may run the job at a time.
 final class IopsBaselineJob implements PeriodicJob {
   private static final Duration INTERVAL = Duration.ofDays(1);
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);

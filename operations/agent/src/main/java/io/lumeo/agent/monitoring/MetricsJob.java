@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs the Prometheus endpoint on the configured port, and follows port changes. A busy port is
 /// retried and blocks nothing else.
 ///
-/// Safe for use by several threads, of which one at a time performs.
+/// Thread-safe, but only one thread may run the job at a time.
 final class MetricsJob implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(15);
 

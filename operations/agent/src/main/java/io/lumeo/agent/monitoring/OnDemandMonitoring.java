@@ -171,7 +171,7 @@ public record OnDemandMonitoring(
         .toList();
   }
 
-  /// A report of this moment.
+  /// Generates a report as of now.
   ///
   /// @param period how far back it goes
   public ReportData report(ReportSettings settings, Duration period, Instant now) {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /// Metrics of operations since the agent started (counts, results, durations, trimmed bytes), read
-/// from the audit log. For one thread at a time.
+/// from the audit log. Not thread-safe.
 final class OperationMetrics {
   private static final List<Duration> BOUNDS =
       List.of(
@@ -54,9 +54,9 @@ final class OperationMetrics {
     this.from = from;
   }
 
-  /// Counts what was recorded since the last time, and says what there is.
+  /// Counts the audit records added since the last call and returns the current samples.
   ///
-  /// @param hosts those of the configuration; a counter has to be seen at 0 before it rises
+  /// @param hosts the configured hosts; a counter must be exported as 0 before it increases
   List<MetricSample> observations(List<String> hosts) {
     hosts.forEach(host -> reclaimedBytes.putIfAbsent(host, 0L));
     for (var record : audit.apply(ForecastJob.since(from)).reversed()) {

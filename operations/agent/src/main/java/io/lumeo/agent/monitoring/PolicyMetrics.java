@@ -217,7 +217,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
     return metric.of(labels, reason.isPresent()).because(reason.orElse(""));
   }
 
-  /// Of all that snapshots can belong to: copies of a policy's have an id of their own.
+  /// Returns the ids of all snapshot owners; a policy's copies have their own id.
   private Set<String> ids() {
     return policies.stream()
         .flatMap(policy ->

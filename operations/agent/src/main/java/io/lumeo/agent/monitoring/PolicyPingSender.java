@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// Sends dead man's switch pings at the start and end of policy runs. Sent pings are in the state
-/// file, so a restart neither repeats nor misses one. For one thread at a time.
+/// file, so a restart neither repeats nor misses one. Not thread-safe.
 final class PolicyPingSender {
   private static final List<String> SCRIPTS =
       List.of(
@@ -52,7 +52,7 @@ final class PolicyPingSender {
   }
 
   /// @param pinger sends a ping, at least once
-  /// @throws StateException if a newer program wrote the state file
+  /// @throws StateException if a newer version wrote the state file
   static PolicyPingSender open(
       StateDatabase database, RunHistory runs, Consumer<HeartbeatPing> pinger)
       throws StateException {

@@ -99,7 +99,7 @@ final class ReportBuilder {
     WeeklyBaseline.@Nullable Expectation usual(String host, String uuid, Instant at);
   }
 
-  /// @param from the beginning of the time it is about; it ends now
+  /// @param from the start of the reporting period; it ends now
   ReportBuilder(
       Sources sources,
       Configuration configuration,

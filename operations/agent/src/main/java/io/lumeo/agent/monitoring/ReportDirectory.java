@@ -13,9 +13,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// group.
 record ReportDirectory(Path directory) {
 
-  /// Keeps a report; one of the same name is replaced as a whole.
+  /// Stores a report, replacing any with the same name.
   ///
-  /// @return where it lies
+  /// @return the path of the file
   Path write(PolicyRunKey run, ReportSettings.Format format, String text) throws IOException {
     Files.createDirectories(directory);
     var file = directory.resolve(name(run, format));

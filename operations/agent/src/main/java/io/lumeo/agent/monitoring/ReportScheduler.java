@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// Generates, stores and sends scheduled reports, retrying until each channel accepts or is
 /// removed. Reports missed during downtime are caught up as their timetable says.
 ///
-/// Safe for use by several threads, of which one at a time performs.
+/// Thread-safe, but only one thread may run the job at a time.
 final class ReportScheduler implements PeriodicJob {
   private static final int KEPT = 100;
   private static final Duration FIRST_PERIOD = Duration.ofDays(7);
@@ -149,14 +149,14 @@ final class ReportScheduler implements PeriodicJob {
     }
   }
 
-  /// Those that are kept, the latest first.
+  /// Returns the retained reports, newest first.
   List<GeneratedReport> list() {
     return store.generated(FIRST_PERIOD);
   }
 
   /// Generates and stores a report on request, without sending it.
   ///
-  /// @param name of a report of the configuration; all of everything if there is none
+  /// @param name of a report of the configuration; empty for a full report
   /// @throws IllegalArgumentException if the configuration has no such report
   GeneratedReport generateNow(Optional<String> name, Duration period, Instant now)
       throws IOException {
@@ -187,9 +187,9 @@ final class ReportScheduler implements PeriodicJob {
     return new ReportDirectory(current.state().resolve("reports"));
   }
 
-  /// A report of this moment.
+  /// Generates a report as of now.
   ///
-  /// @param from the beginning of the time it is about
+  /// @param from the start of the reporting period
   ReportData generate(Configuration current, ReportSettings report, Instant from, Instant now) {
     return new ReportBuilder(sources, current, report, from, now).report();
   }
@@ -206,9 +206,9 @@ final class ReportScheduler implements PeriodicJob {
             });
   }
 
-  /// Sends what is due.
+  /// Attempts a due delivery.
   ///
-  /// @return when it is due again; nothing when it is done with
+  /// @return the time of the next attempt; empty if there is none
   private Optional<Instant> send(Configuration current, PendingDelivery post, Instant now) {
     if (post.due().isAfter(now) && !post.generated().isAfter(now)) {
       return Optional.of(post.due());

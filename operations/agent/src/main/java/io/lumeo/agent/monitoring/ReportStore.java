@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
-/// Persistent list of generated reports and their pending deliveries. That a report was made and
-/// that it is to be sent is written in one transaction: after a crash it is made once more, under
-/// the same name, or sent. Safe for use by several threads.
+/// Persistent store of generated reports and their pending deliveries. Both are written in one
+/// transaction, so after a crash a report is either regenerated under the same name or sent.
+/// Thread-safe.
 final class ReportStore {
   private static final List<String> SCRIPTS =
       List.of(
@@ -63,7 +63,7 @@ final class ReportStore {
     this.database = database;
   }
 
-  /// @throws StateException if a newer program wrote the state file
+  /// @throws StateException if a newer version wrote the state file
   static ReportStore open(StateDatabase database) throws StateException {
     database.migrate("reports", SCRIPTS);
     return new ReportStore(database);
@@ -144,8 +144,8 @@ final class ReportStore {
             .list());
   }
 
-  /// Notes that a report was made, that everything scheduled up to `handledUpTo` is settled by
-  /// that, and what is to be sent.
+  /// Records a generated report and its pending deliveries, and advances the schedule to
+  /// `handledUpTo`.
   void generated(
       String report,
       Instant scheduled,
@@ -194,7 +194,7 @@ final class ReportStore {
     });
   }
 
-  /// All that is still to be sent, the oldest first.
+  /// Returns the pending deliveries, oldest first.
   List<PendingDelivery> posts() {
     return database.read(handle ->
         handle

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /// Detects jumps of the wall clock by comparing it with a monotonic clock. It remembers the time
 /// over restarts: a machine may begin with a wrong one.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class ClockJumpDetector {
   private static final System.Logger LOG = System.getLogger(ClockJumpDetector.class.getName());
 
@@ -100,7 +100,7 @@ public final class ClockJumpDetector {
               known.recentJump().toMillis(),
               known.untrustedFor().toMillis()));
     } catch (RuntimeException full) {
-      // The clock is watched all the same; after a restart it is compared with an older time.
+      // Jump detection continues; after a restart the clock is compared with an older saved time.
       LOG.log(System.Logger.Level.WARNING, "cannot save the current time to the state file", full);
     }
   }

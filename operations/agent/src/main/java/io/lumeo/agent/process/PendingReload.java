@@ -2,7 +2,7 @@ package io.lumeo.agent.process;
 
 import org.jspecify.annotations.Nullable;
 
-/// Holds a reload request until the agent exists. Safe for use by several threads.
+/// Holds a reload request until the agent exists. Thread-safe.
 public final class PendingReload {
   private @Nullable Runnable agent;
   private boolean missed;

@@ -14,10 +14,10 @@ public final class SignalHandlers {
 
   private SignalHandlers() {}
 
-  /// Runs `action`, on a thread of the JDK's, whenever the process gets a signal.
+  /// Runs `action` on a JDK thread whenever the process receives the signal.
   ///
-  /// @param name without SIG: `HUP`
-  /// @throws IllegalStateException if this JDK or system cannot hear it
+  /// @param name the signal name without SIG, such as `HUP`
+  /// @throws IllegalStateException if this JDK or system cannot handle the signal
   @SuppressWarnings("ReferenceEquality") // a handler equals itself only
   public static void on(String name, Runnable action) {
     try {

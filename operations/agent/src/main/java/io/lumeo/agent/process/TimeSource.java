@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/// Wall clock, monotonic clock and waiting, replaceable in tests. Safe for use by several threads.
+/// Wall clock, monotonic clock and waiting, replaceable in tests. Thread-safe.
 public interface TimeSource extends InstantSource {
 
   /// The wall clock, which can be set.

@@ -5,7 +5,7 @@ import java.time.Duration;
 /// Liveness tracking for a long-running thread. Its longest waits are for commands, so it counts as
 /// alive while a command is within its deadline.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class WatchdogHeartbeat {
   private static final ScopedValue<WatchdogHeartbeat> OWN = ScopedValue.newInstance();
 

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Extends the pools, volumes and snapshot stores of one host before they are full, by the rules of
-/// the configuration. For one thread.
+/// the configuration. Not thread-safe.
 ///
 /// It runs at every poll. So an obstacle is recorded when it is first met and then once an hour,
 /// and a failed extension is tried again after a pause that doubles.
@@ -58,7 +58,8 @@ public final class AutoExtendRun {
   /// Limits how often self-extension is configured, by the pool's uuid.
   private final HourlyRateLimiter configured = new HourlyRateLimiter();
 
-  /// The uuids of the stores that are known to be left to their system.
+  /// The uuids of the snapshot stores whose extension is known to be delegated to their storage
+  /// system.
   private final Set<String> left = new HashSet<>();
 
   /// Volumes whose file system could not be grown yet.
@@ -200,7 +201,7 @@ public final class AutoExtendRun {
     try {
       return context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
     } catch (StorageSystemException unknown) {
-      return false; // the attempt to let it grow says why, in the record too
+      return false; // the attempt to grow it reports and audits the error
     }
   }
 
@@ -228,7 +229,7 @@ public final class AutoExtendRun {
     return new AuditIntent(actor, "poll", verb, context.name(), List.of(item.uuid()), item.name());
   }
 
-  /// Gives the group its spare devices, and decides again with what the host has then.
+  /// Adds the spare devices to the volume group, then decides again from the host's new state.
   private void addDevices(AutoExtendCandidate item, GrowthDecision.AddDevices add)
       throws IOException {
     if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
@@ -280,7 +281,7 @@ public final class AutoExtendRun {
       return;
     }
     if (configured.wasAcquiredAt(item.uuid(), now)) {
-      return; // what is known of its pool is from before it was told
+      return; // the known pool state predates the new settings
     }
     context.report(
         POOL_NOT_MONITORED, item.name(), describeProblems(delegated, delegated.warnings()));
@@ -310,7 +311,7 @@ public final class AutoExtendRun {
     if (result.isSuccess()) {
       context.resolve(POOL_NOT_MONITORED, item.name());
     } else {
-      configured.reset(item.uuid()); // it is told again after the backoff
+      configured.reset(item.uuid()); // the settings are applied again after the backoff
       context.report(
           POOL_NOT_MONITORED, item.name(), describeProblems(delegated, List.of(result.message())));
     }

@@ -11,13 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Replication progress of one policy from one host to another.
 ///
-/// @param from the host that has the snapshots
+/// @param from the source host
 /// @param begunAt when replication was first attempted
-/// @param upTo all that is wanted up to then is there; null as long as a volume has no copy
+/// @param upTo the time up to which all required snapshots are replicated; null while any volume
+///     has no copy
 public record CopyStatus(
     CopySettings copies, String from, Instant begunAt, @Nullable Instant upTo) {
 
-  /// Those of a policy, of one host's snapshots.
+  /// Returns a policy's replication statuses for one source host.
   public static List<CopyStatus> of(RunHistory runs, PolicySettings policy, String host) {
     return policy.copies().stream().flatMap(copies -> of(runs, copies, host).stream()).toList();
   }

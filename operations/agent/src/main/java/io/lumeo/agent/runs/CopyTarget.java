@@ -22,7 +22,7 @@ public record CopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
   /// Finds the destination pool on a host.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
-  /// @throws StorageSystemException if the host cannot be looked at, or has no such pool
+  /// @throws StorageSystemException if the host cannot be read, or has no such pool
   public static CopyTarget on(ManagedHost host, Optional<String> pool)
       throws StorageSystemException {
     return in(host, host.system().basicInventory(), pool);
@@ -51,7 +51,7 @@ public record CopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
                 .formatted(host.name(), names(inventory, meant)));
   }
 
-  /// With its group or alone, as everywhere.
+  /// Matches the pool name with or without its volume group.
   private static boolean isCalled(Inventory inventory, Pool pool, String name) {
     return List.of(pool.uuid(), pool.name(), inventory.nameOf(pool)).contains(name);
   }

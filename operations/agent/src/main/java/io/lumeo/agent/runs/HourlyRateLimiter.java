@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A rate limit of once an hour per key. For one thread.
+/// A rate limit of once an hour per key. Not thread-safe.
 final class HourlyRateLimiter {
   private static final Duration PERIOD = Duration.ofHours(1);
 

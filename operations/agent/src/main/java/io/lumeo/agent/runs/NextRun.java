@@ -7,13 +7,13 @@ import java.util.List;
 
 /// An upcoming scheduled run.
 ///
-/// @param scheduled what it is known by
-/// @param due when it begins: later than `scheduled` by the policy's jitter
-/// @param local `scheduled` by the clocks of the policy's zone
+/// @param scheduled the scheduled time, which identifies the run
+/// @param due the start time: `scheduled` plus the policy's jitter
+/// @param local `scheduled` in the policy's time zone
 public record NextRun(String policy, Instant scheduled, Instant due, String local) {
 
-  /// Those that are due after `now`, soonest first. One that is scheduled already may be among
-  /// them, since it is due only after its jitter.
+  /// Returns the runs due after `now`, earliest first. Because of jitter, this may include a run
+  /// whose scheduled time has passed.
   public static List<NextRun> of(String policy, JobSchedule timetable, Instant now, int count) {
     var runs = new ArrayList<NextRun>();
     for (var at = timetable.newestDue(now); runs.size() < count; ) {

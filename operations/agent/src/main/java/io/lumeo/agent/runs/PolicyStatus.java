@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 /// @param lastRun the latest run on any host, or null
 public record PolicyStatus(
     @Nullable Integer volumes, @Nullable LastRun lastRun, List<CopyStatus> copies) {
-  /// That of a policy without any history.
+  /// The status of a policy that has no history.
   public static final PolicyStatus NONE = new PolicyStatus(null, null, List.of());
 
-  /// How a run went.
+  /// The outcome of the last run.
   ///
-  /// @param result null while it is under way
-  /// @param reason what was done or went wrong; null while it is under way
+  /// @param result null while the run is in progress
+  /// @param reason a summary or error message; null while the run is in progress
   public record LastRun(
       Instant at, RunRecord.@Nullable Result result, @Nullable String reason, String system) {
     private static LastRun of(RunRecord run) {

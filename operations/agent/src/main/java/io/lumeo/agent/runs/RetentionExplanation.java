@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// @param warnings what is odd about them, such as snapshots of the future
 public record RetentionExplanation(List<Line> lines, List<String> warnings) {
 
-  /// The verdict on one snapshot.
+  /// The retention verdict for one snapshot.
   ///
-  /// @param volume as people name it
-  /// @param policy whose it is, or null when it is no policy's
+  /// @param volume the volume's display name
+  /// @param policy the owning policy, or null if there is none
   public record Line(
       String host,
       String volume,

@@ -43,7 +43,7 @@ public final class RetentionRun {
 
   /// One policy's verdict on each snapshot of a host, with reasons.
   ///
-  /// @param inspected the uuids of those that a verification is looking into
+  /// @param inspected the uuids of those that are being verified
   /// @param clockMoved by how much the clock was set lately
   public static RetentionPlan plan(
       ResolvedPolicy policy,
@@ -64,7 +64,7 @@ public final class RetentionRun {
     var left = new TreeMap<String, List<RetentionCandidate>>();
     for (var volume : VolumeSelection.snapshotVolumes(inventory).toList()) {
       var snapshot = VolumeSelection.facts(volume);
-      var run = SnapshotTags.run(volume.tags()); // none of another installation's
+      var run = SnapshotTags.run(volume.tags()); // skip snapshots of other installations
       if (run != null
           && run.policy().equals(snapshot.owner())
           && !known.contains(run.policy())
@@ -102,10 +102,10 @@ public final class RetentionRun {
     return report;
   }
 
-  /// Reads the host and deletes what is not kept, the oldest first.
+  /// Scans the host and deletes expired snapshots, oldest first.
   ///
-  /// @throws StorageSystemException if the host cannot be looked at
-  /// @throws IOException if it cannot be recorded; nothing more is deleted then
+  /// @throws StorageSystemException if the host cannot be scanned
+  /// @throws IOException if a deletion cannot be recorded; no further snapshots are deleted
   public RunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runAfter(new RunReport(), policy);

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// The results of a run, one line per action. For one thread.
+/// The results of a run, one line per action. Not thread-safe.
 public final class RunReport {
   private final List<Line> lines = new ArrayList<>();
 
   /// The result of one action.
   ///
-  /// @param object what it is about, as people name it
+  /// @param object the display name of the affected object
   public record Line(String object, ActionResult result) {}
 
   RunReport() {}
@@ -28,7 +28,7 @@ public final class RunReport {
     return result;
   }
 
-  /// How the run ended. What is unsupported does not count, unless there was nothing else.
+  /// Returns the overall result. Unsupported actions are ignored unless there are no others.
   public RunRecord.Result result() {
     var tried =
         lines.stream()
@@ -58,7 +58,7 @@ public final class RunReport {
     return lines.stream().anyMatch(line -> !(line.result() instanceof ActionResult.Refused));
   }
 
-  /// In one sentence: what did not go well, or how much was done.
+  /// Returns a one-sentence summary of the failures, or of the work done.
   public String detail() {
     var bad =
         lines.stream()

@@ -40,13 +40,13 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @param name of the snapshot, for people: `vg0/home-monday`
   public record Job(ManagedHost from, String name, CopyTarget to, SnapshotCopyRequest request) {
 
-    /// A copy of a snapshot.
+    /// Creates a job that copies a snapshot.
     ///
-    /// @param inventory of the host that has it
-    /// @param called what the copy is to be called
-    /// @param tags what it is to carry
-    /// @param holder in whose name the snapshot is held until the next one is copied
-    /// @throws Refused if it would lie beside the snapshot
+    /// @param inventory the source host's inventory
+    /// @param called the name of the copy
+    /// @param tags the tags of the copy
+    /// @param holder the name of the hold that protects the snapshot until the next one is copied
+    /// @throws Refused if the destination is the snapshot's own location
     public static Job of(
         ManagedHost from,
         Inventory inventory,
@@ -152,11 +152,10 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
   }
 
-  /// Copies a snapshot, or resumes its copy.
+  /// Copies a snapshot, or resumes an interrupted copy.
   ///
-  /// @throws StorageSystemException if it cannot be, with what to do; the next attempt goes on from
-  ///   there
-  /// @throws IOException if it cannot be recorded
+  /// @throws StorageSystemException if the copy fails; the next attempt resumes it
+  /// @throws IOException if the copy cannot be recorded
   public CopyResult copy(Job job, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     return recorded(

@@ -71,7 +71,7 @@ public record SnapshotOperations(
   ///
   /// @param files from the root of its file system
   /// @param directory where they are copied to, on the host that has the snapshot
-  /// @throws StorageSystemException if the snapshot cannot be looked into
+  /// @throws StorageSystemException if the snapshot cannot be inspected
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public InspectionReport restoreFiles(
       ManagedHost host,

@@ -41,7 +41,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Replicates one host's snapshots to other hosts by policy, one at a time, and cleans up what
-/// copying no longer needs. For one thread.
+/// copying no longer needs. Not thread-safe.
 ///
 /// It keeps no record of what was copied: each round compares both hosts, so missed, interrupted
 /// and deleted copies are all made up for alike.
@@ -62,7 +62,7 @@ public final class SnapshotReplicator {
   /// By the id of the copies, and for each by volume.
   private final Map<String, Backoff> attempts = new HashMap<>();
 
-  /// Whether anything was copied at all up to a time that [#round] has noted.
+  /// Whether a time recorded by [#round] indicates that anything has been replicated.
   static boolean isReached(Instant upTo) {
     return !upTo.equals(NEVER);
   }
@@ -76,9 +76,9 @@ public final class SnapshotReplicator {
 
   /// Copies the oldest missing snapshot of each volume to each destination.
   ///
-  /// @return when to look again: at once if more is missing
-  /// @throws StorageSystemException if the host cannot be looked at
-  /// @throws IOException if something cannot be recorded
+  /// @return the time of the next round; now if more snapshots are missing
+  /// @throws StorageSystemException if the host cannot be scanned
+  /// @throws IOException if a result cannot be recorded
   public Instant round() throws StorageSystemException, IOException {
     return round(context.system().basicInventory());
   }
@@ -111,14 +111,14 @@ public final class SnapshotReplicator {
     return next;
   }
 
-  // --- what is no longer wanted
+  // --- cleanup
 
   /// The last copied snapshot is held as the base of the next copy. If none will come, nothing else
   /// would release it.
   private void releaseObsoleteHolds(Configuration rules, Inventory here) throws IOException {
     var wanted = rules.policyIds();
     for (var snapshot : VolumeSelection.snapshotVolumes(here).toList()) {
-      var run = SnapshotTags.run(snapshot.tags()); // none of another installation's
+      var run = SnapshotTags.run(snapshot.tags()); // skip snapshots of other installations
       if (run != null) {
         for (var holder : VolumeSelection.facts(snapshot).holds()) {
           if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
@@ -172,7 +172,7 @@ public final class SnapshotReplicator {
             ProgressMonitor.none());
   }
 
-  // --- what is missing
+  // --- replication
 
   /// The replication of one policy to one destination.
   private final class Route {
@@ -193,7 +193,7 @@ public final class SnapshotReplicator {
       this.here = here;
     }
 
-    /// @return when to look again
+    /// @return the time of the next round
     Instant run() throws IOException {
       if (ReplicationBacklog.policySnapshots(policy, here).isEmpty()) {
         attempts.keepOnly(Set.of());
@@ -324,7 +324,7 @@ public final class SnapshotReplicator {
           attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
         }
       } catch (RuntimeException bug) {
-        // Whatever a driver throws, the other volumes have their turn.
+        // A driver exception must not block the other volumes.
         LOG.log(System.Logger.Level.WARNING, () -> "%s was not copied".formatted(name), bug);
         attempts.failed(volume, "%s: the copy ended unexpectedly: %s".formatted(name, bug));
       }
@@ -360,7 +360,7 @@ public final class SnapshotReplicator {
         return failure instanceof NotFound
             && context.system().basicInventory().volume(snapshot.uuid()).isEmpty();
       } catch (StorageSystemException unknown) {
-        return false; // the first failure is told
+        return false; // the original failure is reported
       }
     }
 

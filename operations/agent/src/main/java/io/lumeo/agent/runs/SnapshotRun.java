@@ -38,7 +38,7 @@ final class SnapshotRun {
   /// @param name of its volume, for people
   private record PlannedSnapshot(
       String name, Volume volume, Change.CreateSnapshot change, String reason) {
-    /// What it takes of the pool at once.
+    /// The pool space that the snapshot allocates immediately.
     long storeBytes() {
       return change.store() instanceof Change.StoreSize.Bytes(var bytes) ? bytes : 0;
     }
@@ -69,14 +69,14 @@ final class SnapshotRun {
   ///
   /// @param volumes their uuids
   /// @param current an inventory that no change has followed
-  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   RunReport run(Collection<String> volumes, Inventory current)
       throws StorageSystemException, IOException, InterruptedException {
     var together = policy.settings().together();
     var existing = together ? existing(current) : List.<Volume>of();
     if (isCompleteGroup(existing)) {
-      return report; // what the policy selects since then is for its next run
+      return report; // volumes selected since then wait for the next run
     }
     if (!existing.isEmpty()) {
       var reason = "another run of the policy began in the same second; run it again";
@@ -108,9 +108,9 @@ final class SnapshotRun {
         .toList();
   }
 
-  /// Decides about one volume, and deletes what has to go first.
+  /// Decides whether to snapshot one volume, deleting older snapshots first if necessary.
   ///
-  /// @return the host as it is then
+  /// @return the updated index
   private SnapshotIndex choose(String uuid, SnapshotIndex before)
       throws StorageSystemException, IOException {
     for (var host = before; ; host = SnapshotIndex.of(context.system().basicInventory())) {
@@ -188,7 +188,7 @@ final class SnapshotRun {
     }
   }
 
-  /// One plan, which makes all or none.
+  /// Creates all snapshots atomically in one plan.
   private void createAtomically() throws IOException {
     var first = wanted.getFirst();
     var uuids = wanted.stream().map(one -> one.volume.uuid()).toList();

@@ -23,7 +23,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Runs one host's snapshot policies: creates due snapshots, applies retention, empties the trash.
-/// For one thread.
+/// Not thread-safe.
 public final class SnapshotScheduler {
   /// How often retention runs without another trigger.
   private static final Duration RETENTION_INTERVAL = Duration.ofHours(1);
@@ -170,7 +170,7 @@ public final class SnapshotScheduler {
         && policy.settings().enabled()) {
       var inventory = context.system().basicInventory();
       var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
-      released.remove(run); // its hooks before are run again
+      released.remove(run); // its pre-snapshot hooks run again
       var report = new SnapshotRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
       end(run, report.result(), report.detail());
       return;

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Makes growth decisions that take a rule's spare devices into account. For one thread.
+/// Makes growth decisions that take a rule's spare devices into account. Not thread-safe.
 final class SpareDeviceSelector {
   /// How long a spare's rejection is cached.
   private static final Duration OBSTACLES_FOR = Duration.ofMinutes(1);

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Purges expired volumes from one host's trash, and others early when their pool is nearly full.
-/// For one thread.
+/// Not thread-safe.
 ///
 /// It runs every few minutes, so a failed purge is recorded only the first time, when its reason
 /// changes, and then once a day.
@@ -74,8 +74,8 @@ public final class TrashPurger {
         .toList();
   }
 
-  /// Whether a policy put it in the trash, so that it may be purged early. What a person deleted
-  /// stays longer than policies allow, and that time is guaranteed.
+  /// Whether a policy moved the volume to the trash, so that it may be purged early. Volumes
+  /// deleted by users have a longer, guaranteed retention time.
   static boolean isOfPolicy(Volume volume, TrashSettings given, Instant now) {
     var longest = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? given.classic() : given.thin();
     return VolumeTags.isInTrash(volume.tags())
@@ -100,7 +100,7 @@ public final class TrashPurger {
 
   /// Purges what has expired, then more, one at a time, while a pool is nearly full.
   ///
-  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   RunReport run(Inventory inventory, Instant now) throws StorageSystemException, IOException {
     var report = new RunReport();

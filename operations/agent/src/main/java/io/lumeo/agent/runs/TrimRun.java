@@ -31,7 +31,7 @@ public record TrimRun(RunReport report) {
   /// Trims volumes.
   ///
   /// @param volumes their uuids
-  /// @throws StorageSystemException if the host cannot be looked at before
+  /// @throws StorageSystemException if the host cannot be read before
   /// @throws IOException if it cannot be recorded
   public static TrimRun run(RunContext context, TrimSettings settings, Collection<String> volumes)
       throws StorageSystemException, IOException {

@@ -74,7 +74,7 @@ public final class VerificationRun {
 
   /// Verifies the newest snapshot of each volume.
   ///
-  /// @throws StorageSystemException if the host cannot be looked at
+  /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
   RunReport run(ResolvedPolicy policy, VerificationSettings settings, Set<String> volumes)
       throws StorageSystemException, IOException, InterruptedException {

@@ -67,7 +67,7 @@ public final class VolumeSelection {
 
   /// The facts of all snapshots that are not in the trash.
   ///
-  /// @param inspected the uuids of those that a verification is looking into
+  /// @param inspected the uuids of those that are being verified
   public static List<RetentionCandidate> snapshots(Inventory inventory, Set<String> inspected) {
     return snapshotVolumes(inventory)
         .map(volume -> facts(volume, inspected.contains(volume.uuid())))

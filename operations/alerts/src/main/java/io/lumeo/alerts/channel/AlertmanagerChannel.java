@@ -56,7 +56,7 @@ public record AlertmanagerChannel(
     var labels = new TreeMap<>(notice.alert().labels());
     labels.put("alertname", notice.alert().rule());
     labels.put("severity", notice.severity().label());
-    labels.values().removeIf(String::isEmpty); // an empty label is none, in its model
+    labels.values().removeIf(String::isEmpty); // Alertmanager treats an empty label as absent
     var text = notice.text();
     var annotations = new LinkedHashMap<String, String>();
     annotations.put("summary", text.title());

@@ -42,9 +42,9 @@ public record SmtpChannel(
   public enum Security {
     /// Upgraded to TLS, or nothing is sent (RFC 3207).
     STARTTLS,
-    /// From the first byte (RFC 8314).
+    /// Implicit TLS from the first byte (RFC 8314).
     TLS,
-    /// Not at all; then no password is sent either.
+    /// No encryption; no password is sent.
     NONE
   }
 
@@ -79,7 +79,7 @@ public record SmtpChannel(
     send(mail, context, new Properties());
   }
 
-  /// @param properties further ones of the mail session, such as whom TLS trusts
+  /// @param properties additional mail session properties, such as TLS trust settings
   void send(Email mail, ChannelContext context, Properties properties) throws DeliveryException {
     var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
@@ -109,7 +109,7 @@ public record SmtpChannel(
     }
     mimeMessage.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
     mimeMessage.setSentDate(Date.from(now));
-    mimeMessage.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: no holiday replies
+    mimeMessage.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: suppress automatic replies
     var text = new MimeBodyPart();
     text.setText(mail.text(), StandardCharsets.UTF_8.name());
     var html = new MimeBodyPart();

@@ -68,7 +68,7 @@ public enum WebhookFormat {
     };
   }
 
-  /// Slack reads `&`, `<` and `>` as its own and nothing else.
+  /// Slack treats only `&`, `<` and `>` as control characters.
   private static Map<String, Object> slack(AlertMessage message) {
     var text = "*" + message.subject() + "*\n" + message.text();
     var escaped = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");

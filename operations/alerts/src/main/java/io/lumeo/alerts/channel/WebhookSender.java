@@ -26,7 +26,7 @@ public record WebhookSender(
     Duration deadline,
     @Nullable SSLContext tls,
     HttpClient.HostResolver resolver) {
-  /// A sender that resolves and trusts as this machine does.
+  /// Creates a sender that uses the default resolver and trust store.
   public static WebhookSender withTimeout(Duration deadline, AddressFilter rule) {
     return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);
   }

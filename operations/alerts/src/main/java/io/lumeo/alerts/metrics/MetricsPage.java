@@ -36,7 +36,7 @@ import java.util.TreeMap;
 /// The Prometheus metrics page, from the last poll. A scrape never touches storage;
 /// `lumeo_scrape_age_seconds` gives the age of the data.
 ///
-/// What is not a [Metric] is not exposed. Safe for use by several threads.
+/// What is not a [Metric] is not exposed. Thread-safe.
 public final class MetricsPage {
   private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
 
@@ -177,7 +177,7 @@ public final class MetricsPage {
     return buckets.build();
   }
 
-  /// Series by their labels but one, and their values by that one.
+  /// Groups series by all labels except one, and indexes each group's values by that label.
   private static Map<SortedMap<String, String>, SortedMap<Double, Double>> by(
       List<MetricSample> series, String label) {
     var by = new LinkedHashMap<SortedMap<String, String>, SortedMap<Double, Double>>();

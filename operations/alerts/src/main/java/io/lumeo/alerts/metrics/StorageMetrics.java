@@ -164,8 +164,8 @@ public final class StorageMetrics {
     return MetricSample.of(UNSEEN, Map.of(label, name), 1);
   }
 
-  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the
-  /// wait is only for flapping values.
+  /// Marks a host as just changed by a user. Alerts whose conditions no longer hold resolve
+  /// immediately, since the delay only guards against flapping.
   public static MetricSample changed(String host) {
     return MetricSample.of(CHANGED, Map.of("host", host), 1);
   }
@@ -350,7 +350,7 @@ public final class StorageMetrics {
     }
   }
 
-  /// The labels with more of them: names and values in turn.
+  /// Returns the labels plus additional ones, given as alternating names and values.
   public static SortedMap<String, String> with(Map<String, String> labels, String... more) {
     var all = new TreeMap<>(labels);
     for (var i = 0; i < more.length; i += 2) {

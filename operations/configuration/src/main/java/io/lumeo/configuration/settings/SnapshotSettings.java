@@ -45,7 +45,7 @@ public record SnapshotSettings(
 
   /// Which kind of snapshot.
   public enum Kind {
-    /// Thin of thin volumes, classic of others.
+    /// Thin snapshots for thin volumes, classic snapshots for all others.
     AUTO,
     THIN,
     CLASSIC

@@ -40,8 +40,8 @@ public final class ResampledSeries {
     return new ResampledSeries(end, step, values);
   }
 
-  /// Days when there are three weeks of them, so that weekdays can be told apart; else what gives
-  /// enough steps to judge by.
+  /// Uses daily steps given three weeks of history, so that weekdays can be distinguished;
+  /// otherwise a step that yields enough points.
   private static Duration stepFor(Duration span) {
     for (var step : List.of(Duration.ofDays(1), Duration.ofHours(6), Duration.ofHours(1))) {
       if (span.toSeconds() / step.toSeconds() >= (step.toDays() == 1 ? 21 : MIN_STEPS)) {

@@ -134,7 +134,7 @@ public final class PoolConfiguration {
     try (var directory = TrustedDirectory.open(pool)) {
       directory.createDirectory(STATE, "rwx------");
       if (directory.isShared()) {
-        directory.createDirectory(INCLUDE_DIRECTORY, "rwxr-xr-x"); // or another user could, later
+        directory.createDirectory(INCLUDE_DIRECTORY, "rwxr-xr-x"); // otherwise another user could create it later
       }
       requireOwn(directory);
       if (!directory.exists(FILE) || directory.check(FILE).size() == 0) {

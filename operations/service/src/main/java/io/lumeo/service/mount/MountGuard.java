@@ -17,7 +17,7 @@ import java.util.Optional;
 /// @param directory the pool directory
 /// @param next the check to run afterward
 public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
-  /// This guard alone.
+  /// Creates a guard with no further admission check.
   public MountGuard(Path directory) {
     this(directory, (_, _) -> new Allowed());
   }

@@ -159,7 +159,7 @@ public final class RemoteDriverService {
     }
   }
 
-  /// The client has an installation of its own, so it gets the system without this one's.
+  /// The client is a separate installation, so the system is not scoped to this one.
   private StorageSystem system(String name) throws IOException {
     return InstallationId.unscoped(systems.served(name).setup().system());
   }
