@@ -113,7 +113,11 @@ record AccountResources(
         ApiRoute.of("GET", TOKENS, "lists the API tokens", _ -> ApiResponse.ok(tokens()))
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(many(TokenView.class)),
-        ApiRoute.of("POST", TOKENS, "creates an API token; the secret is returned only once", this::issue)
+        ApiRoute.of(
+                "POST",
+                TOKENS,
+                "creates an API token; the secret is returned only once",
+                this::issue)
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(one(TokenRequest.class))
             .creates(one(TokenView.class)),

@@ -58,7 +58,7 @@ final class AuditLogWriter implements RequestAuditor {
     if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
       throw new StorageException.OutOfSpace(
           ("%s, and %s cannot use the reserved disk space after repeated failures; free"
-              + " some space on that disk, or run 'lumeo' on that machine as the owner")
+                  + " some space on that disk, or run 'lumeo' on that machine as the owner")
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
     requireUnderRate(caller);

@@ -29,7 +29,7 @@ record DiskFullAuditor(String reason) implements RequestAuditor {
   /// Describes the degraded mode and its fix.
   String warning() {
     return ("%s; volumes are served, but changes, policies, alerts and accounts are disabled;"
-        + " free some space on that disk and start the server again")
+            + " free some space on that disk and start the server again")
         .formatted(reason);
   }
 

@@ -48,7 +48,7 @@ final class ListenAddressCheck {
       socket.close();
       throw new StorageException.Busy(
           ("%s cannot listen on %s: %s; stop the process that uses the port, or choose"
-              + " another port %s")
+                  + " another port %s")
               .formatted(
                   what,
                   SocketAddressFormatter.format(address),

@@ -277,7 +277,9 @@ public final class ManagementRuntime implements Closeable {
         .audit()
         .reserve()
         .shortage()
-        .map(full -> full + "; free some space on that disk; until then, only delete and extend operations work");
+        .map(full ->
+            full
+                + "; free some space on that disk; until then, only delete and extend operations work");
   }
 
   /// Starts managing the hosts.

@@ -43,7 +43,7 @@ final class PoolDirectoryConfig {
     if (!PoolConfiguration.pools(configuration).contains(directory)) {
       throw new StorageException.InvalidArgument(
           ("%s does not list this directory under 'hosts'; fix the file, or remove it to"
-              + " have a new file generated")
+                  + " have a new file generated")
               .formatted(file()));
     }
     return configuration;

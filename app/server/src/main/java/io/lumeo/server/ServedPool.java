@@ -13,6 +13,7 @@ import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
 import io.lumeo.service.client.RunningServer;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinId;
@@ -92,7 +93,7 @@ public final class ServedPool implements Closeable {
       try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
         directory
             .requireOwnedByCaller(); // control of the token or the configuration is control of this
-                                     // process
+        // process
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
@@ -180,6 +181,17 @@ public final class ServedPool implements Closeable {
                   clients.getOrDefault(volume.id(), List.of()),
                   io.getOrDefault(volume.name(), IoCountersView.NONE)))
           .toList();
+    }
+
+    @Override
+    public Optional<ExportView> export(ThinVolume volume) {
+      return VolumeTags.isInTrash(volume.tags()) || VolumeTags.isIncompleteCopy(volume.tags())
+          ? Optional.empty()
+          : Optional.of(
+              view(
+                  volume,
+                  clients().getOrDefault(volume.id(), List.of()),
+                  io().getOrDefault(volume.name(), IoCountersView.NONE)));
     }
 
     @Override

@@ -93,7 +93,7 @@ final class StartupBanner {
     long free = server.files().data().toFile().getUsableSpace();
     return server.createdPool() && free < pool.dataSizeBytes()
         ? ("\nThe disk has only %s free. Writes fail when the disk is full, even if the"
-            + " pool is not.\n")
+                + " pool is not.\n")
             .formatted(ByteSize.format(free))
         : "";
   }

@@ -176,7 +176,8 @@ class ClusterFileCommandsTest {
   void verifyReadsTheReplicaThatADownloadDoesNotNeed() throws Exception {
     cluster.lumeo("client upload DIR/one verified");
     await()
-        .untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("passed verification"));
+        .untilAsserted(() ->
+            assertThat(cluster.lumeo("client verify verified")).contains("passed verification"));
 
     cluster.nodes().stop("datanode-2");
     try {

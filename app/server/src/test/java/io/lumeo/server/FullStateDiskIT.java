@@ -189,7 +189,8 @@ class FullStateDiskIT {
             .singleElement()
             .asString()
             .contains(
-                disk.directory() + " is full", "changes, policies, alerts and accounts are disabled");
+                disk.directory() + " is full",
+                "changes, policies, alerts and accounts are disabled");
         volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
         volume.flush();
 

@@ -254,6 +254,20 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
+  void anIdleSnapshotHasAnExportEvenWithoutVolumes() throws Exception {
+    try (var server = start()) {
+      var pool = server.volumes();
+      pool.volumes().createSnapshot("s", "vol0", Set.of());
+      assertThat(pool.export("vol0@s").orElseThrow().readOnly()).isTrue();
+      assertThat(pool.export("other@s")).isEmpty();
+
+      pool.volumes().delete("vol0", PoolProgressMonitor.NONE);
+      assertThat(pool.exports()).isEmpty();
+      assertThat(pool.export("s").orElseThrow().uri()).startsWith("nbd+unix:");
+    }
+  }
+
+  @Test
   void theOnlyVolumeIsTheDefault() throws Exception {
     try (var server = start()) {
       assertThat(connectAndClose(server, "")).isEqualTo(10L << 30);

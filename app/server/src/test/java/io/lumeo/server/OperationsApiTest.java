@@ -181,7 +181,7 @@ class OperationsApiTest {
         .anySatisfy(volume -> {
           assertThat(volume)
               .containsEntry("name", "seen-at-once")
-              .containsEntry("isManaged", false);
+              .containsEntry("isCreatedByPolicy", false);
           assertThat(volume).containsEntry("sizeBytes", 1L << 20);
         });
   }
@@ -225,7 +225,9 @@ class OperationsApiTest {
             .filter(any -> "nightly".equals(any.get("policy")))
             .toList();
     assertThat(taken).hasSize(1);
-    assertThat(taken.getFirst()).containsEntry("origin", "vol0").containsEntry("isManaged", true);
+    assertThat(taken.getFirst())
+        .containsEntry("origin", "vol0")
+        .containsEntry("isCreatedByPolicy", true);
 
     var kept = get("/retention?policy=nightly&system=local");
     assertThat(kept).hasSize(1);

@@ -472,7 +472,8 @@ public final class TrustedDirectory implements Closeable {
 
   private static StorageException replacedError(Path path) {
     return new StorageException.Denied(
-        path + " was replaced while it was being opened; check who else has write access to"
+        path
+            + " was replaced while it was being opened; check who else has write access to"
             + " its directory");
   }
 

@@ -69,7 +69,8 @@ class DeviceHolderFinderTest {
   void reportsStackedDevicesByMapperName() throws IOException {
     write("sys/dev/block/8:17/holders/dm-3/dm/name", "vg-pool_tmeta\n");
     assertThat(use())
-        .isEqualTo(device + " is in use: it is part of vg-pool_tmeta (dm-3); deactivate that device");
+        .isEqualTo(
+            device + " is in use: it is part of vg-pool_tmeta (dm-3); deactivate that device");
   }
 
   @Test

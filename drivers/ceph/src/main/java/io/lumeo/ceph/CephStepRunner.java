@@ -323,8 +323,8 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
         throw new StepFailedException(
             new Busy(
                 ("'%s' was written while the snapshots were taken, so they are"
-                    + " inconsistent; freeze its file system on the client, for example with a"
-                    + " policy hook")
+                        + " inconsistent; freeze its file system on the client, for example with a"
+                        + " policy hook")
                     .formatted(names[0])));
       }
     }

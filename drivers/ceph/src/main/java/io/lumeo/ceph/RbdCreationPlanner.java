@@ -62,7 +62,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     var all = new ArrayList<PlannedSnapshot>();
     for (var change : changes) {
       if (change.store() != null) {
-        throw new Unsupported("Ceph snapshots are thin and need no copy-on-write store; omit the store size");
+        throw new Unsupported(
+            "Ceph snapshots are thin and need no copy-on-write store; omit the store size");
       }
 
       var imageBuilder = builder.forImage(change.volume());

@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /// Lists a pool's NBD exports and locks out their clients during changes.
 @FunctionalInterface
@@ -14,6 +15,13 @@ public interface ExportController {
   ///
   /// @throws IOException if they cannot be listed
   List<ExportView> exports() throws IOException;
+
+  /// Returns a volume's export. Unlike [#exports], a server includes snapshots without clients.
+  ///
+  /// @throws IOException if the exports cannot be listed
+  default Optional<ExportView> export(ThinVolume volume) throws IOException {
+    return exports().stream().filter(export -> export.name().equals(volume.name())).findFirst();
+  }
 
   /// Runs `change` while no client has the volume open or can open it: a disk must not change under
   /// a mounted file system. The change must use the volume's id, since its name may be reused at

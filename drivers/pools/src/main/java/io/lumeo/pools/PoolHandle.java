@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD
@@ -91,6 +92,18 @@ public class PoolHandle implements Closeable {
   /// @throws IOException if they cannot be listed
   public List<ExportView> exports() throws IOException {
     return exportController.exports();
+  }
+
+  /// Finds an export by any name that an NBD client can use, such as `VOLUME@SNAPSHOT`.
+  ///
+  /// @throws IOException if the name is ambiguous or the pool cannot be read
+  public Optional<ExportView> export(String name) throws IOException {
+    var found = exportNames(volumes()).find(name);
+    return found.isEmpty() ? Optional.empty() : export(volumes().get(found.get().storedName()));
+  }
+
+  Optional<ExportView> export(ThinVolume volume) throws IOException {
+    return exportController.export(volume);
   }
 
   /// The pool's details. Unlike [#summary] this passes over all volumes.

@@ -76,7 +76,7 @@ record PoolState(
     var pool = open.summary();
     for (int attempt = 1; ; attempt++) {
       var index = new VolumeIndex(open.list(), open.volumes()::uuid, open.volumes().details());
-      var exports = open.exports();
+      var exports = readExports(open, index);
       var after = open.summary();
       boolean isConsistent = after.sequence() == pool.sequence();
       if (isConsistent || attempt == MAX_READ_ATTEMPTS) {
@@ -84,6 +84,16 @@ record PoolState(
       }
       pool = after;
     }
+  }
+
+  /// Addresses are derived from an export, but a pool that has only snapshots lists none.
+  private static List<ExportView> readExports(PoolHandle open, VolumeIndex index)
+      throws IOException {
+    var exports = open.exports();
+    for (var volumes = index.volumes.iterator(); exports.isEmpty() && volumes.hasNext(); ) {
+      exports = open.export(volumes.next()).stream().toList();
+    }
+    return exports;
   }
 
   /// Reads only the volumes that have these names, and no clients. The cost does not depend on how

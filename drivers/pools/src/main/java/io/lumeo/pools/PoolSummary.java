@@ -42,7 +42,8 @@ record PoolSummary(
               "the pool has failed and rejects all I/O",
               RemedyAction.CHECK_POOL
                   .of()
-                  .withInstruction("stop the process that has the pool open, then run '{command}'"));
+                  .withInstruction(
+                      "stop the process that has the pool open, then run '{command}'"));
       case OUT_OF_DATA_SPACE ->
           new HealthStatus(
               HealthStatus.State.OUT_OF_SPACE,
@@ -74,7 +75,8 @@ record PoolSummary(
                   "the pool is read-only because a commit failed",
                   RemedyAction.CHECK_POOL
                       .of()
-                      .withInstruction("stop the process that has the pool open, then run '{command}'"));
+                      .withInstruction(
+                          "stop the process that has the pool open, then run '{command}'"));
     };
   }
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,5 +74,36 @@ class PoolStateTest {
         FaultInjectingPool.tags(),
         null,
         null);
+  }
+
+  @Test
+  void anUnlistedExportGivesTheAddress(@TempDir Path directory) throws Exception {
+    var unlisted =
+        new ExportController() {
+          @Override
+          public List<ExportView> exports() {
+            return List.of();
+          }
+
+          @Override
+          public Optional<ExportView> export(ThinVolume volume) {
+            return Optional.of(
+                new ExportView(
+                    volume.name(),
+                    null,
+                    "nbd://h/v",
+                    512,
+                    true,
+                    0,
+                    List.of(),
+                    IoCountersView.NONE));
+          }
+        };
+    try (var example = new FaultInjectingPool(directory)) {
+      example.createUnmanaged("v");
+      var state = PoolState.read(new PoolHandle(example.volumes, unlisted), FaultInjectingPool.NOW);
+      assertThat(PoolInventoryMapper.of("s", state).volumes().getFirst().attributes().address())
+          .isEqualTo("nbd://h/v");
+    }
   }
 }

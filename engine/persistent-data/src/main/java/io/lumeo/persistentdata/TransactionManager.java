@@ -46,7 +46,8 @@ public final class TransactionManager {
       throws StorageException {
     if (blockCount < 1 || blockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "invalid metadata size of %d blocks: must be between 1 and %d".formatted(blockCount, MAX_BLOCKS));
+          "invalid metadata size of %d blocks: must be between 1 and %d"
+              .formatted(blockCount, MAX_BLOCKS));
     }
     this.device = device;
     this.cache = new BlockCache(this::readVerified, cacheBytes);
@@ -287,7 +288,7 @@ public final class TransactionManager {
     if (newBlockCount < blockCount() || newBlockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
           ("cannot resize the metadata from %d to %d blocks: the new size must be between"
-              + " %d and %d blocks")
+                  + " %d and %d blocks")
               .formatted(blockCount(), newBlockCount, blockCount(), MAX_BLOCKS));
     }
     requireCapacity(device, newBlockCount);

@@ -228,7 +228,7 @@ final class CronParser {
     throw syntaxError(
         column,
         ("none of the selected months has a day %d, so the schedule would never run; use L"
-            + " for the last day")
+                + " for the last day")
             .formatted(days.first()));
   }
 

@@ -53,7 +53,8 @@ public record RetentionPolicy(
     if (buckets.isEmpty() && last == 0 && within == null) {
       throw new IllegalArgumentException(
           ("policy %s would keep nothing; set hourly, daily, weekly, monthly, yearly, last,"
-              + " or within").formatted(id));
+                  + " or within")
+              .formatted(id));
     }
     var maxKept = last;
     for (var count : buckets.values()) {

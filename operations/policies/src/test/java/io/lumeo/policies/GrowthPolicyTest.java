@@ -74,7 +74,8 @@ class GrowthPolicyTest {
     assertThat(grow(decide(pool(100, 50).timeToFull(Duration.ofMinutes(50)))).reason())
         .isEqualTo("vg0/pool0 is 50 % full and may be full in 50 min, within the lead time of 1 h");
     assertThat(grow(decide(pool(100, 50).filling(60 * GIB))).reason())
-        .startsWith("vg0/pool0 is 50 % full and may be full in 50 min, within the lead time of 1 h");
+        .startsWith(
+            "vg0/pool0 is 50 % full and may be full in 50 min, within the lead time of 1 h");
     assertThat(decide(pool(100, 50).timeToFull(Duration.ofHours(2)))).isInstanceOf(NoAction.class);
   }
 

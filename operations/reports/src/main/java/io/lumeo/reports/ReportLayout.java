@@ -153,8 +153,9 @@ final class ReportLayout {
       return;
     }
     page.heading(2, "Capacity planning");
-    remark("Recommended size of each pool. At this size, there is a 90 % probability that 20"
-        + " % stays free.");
+    remark(
+        "Recommended size of each pool. At this size, there is a 90 % probability that 20"
+            + " % stays free.");
     var titles = new ArrayList<>(List.of("Host", "Pool", "Size"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));

@@ -48,9 +48,9 @@ public record SectorSizes(int contentBytes, int targetBytes) {
         ? List.of()
         : List.of(
             ("the source has %1$d-byte sectors and the target has %2$d-byte sectors, so a"
-                + " file system or partition table may not work on the target; attach the copy"
-                + " with 'losetup --sector-size %1$d', as Lumeo does to verify a copy or restore"
-                + " files")
+                    + " file system or partition table may not work on the target; attach the copy"
+                    + " with 'losetup --sector-size %1$d', as Lumeo does to verify a copy or restore"
+                    + " files")
                 .formatted(contentBytes, targetBytes));
   }
 }

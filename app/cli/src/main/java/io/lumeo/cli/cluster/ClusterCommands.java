@@ -173,7 +173,9 @@ public final class ClusterCommands {
   void decommission(
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
-      @Option(names = "--stop", description = "Stop decommissioning; replicas that have moved are not moved back.")
+      @Option(
+              names = "--stop",
+              description = "Stop decommissioning; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageSystemException, IOException {
     if (stop) {
@@ -186,7 +188,9 @@ public final class ClusterCommands {
   @Command(name = "rebalance", description = "Move replicas to even out the usage of datanodes.")
   void rebalance(
       @Mixin WaitOptions options,
-      @Option(names = "--stop", description = "Stop rebalancing; replicas that have moved are not moved back.")
+      @Option(
+              names = "--stop",
+              description = "Stop rebalancing; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageSystemException, IOException {
     changes(options).rebalance(!stop);
@@ -444,7 +448,8 @@ public final class ClusterCommands {
           boolean inPlace,
       @Option(
               names = "--discard",
-              description = "If all files are recovered, delete the segments they were recovered from.")
+              description =
+                  "If all files are recovered, delete the segments they were recovered from.")
           boolean discard,
       @Option(
               names = {"-n", "--dry-run"},

@@ -131,7 +131,8 @@ public final class ClusterFileCommands {
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(
               names = "--now",
-              description = "Delete permanently. An ID deletes one version; a path deletes all versions.")
+              description =
+                  "Delete permanently. An ID deletes one version; a path deletes all versions.")
           boolean now,
       @Option(
               names = {"-r", "--recursive"},

@@ -61,7 +61,9 @@ final class DirectoryRuleOptions extends ClusterOptions {
       description = "Do not erasure-code files below this size (initially 0).")
   @Nullable ByteSize erasureCodingMinSize;
 
-  @Option(names = "--remove", description = "Remove the rule, so that the parent directory's rule applies.")
+  @Option(
+      names = "--remove",
+      description = "Remove the rule, so that the parent directory's rule applies.")
   boolean remove;
 
   @Option(names = "--prefix", description = "Treat DIRECTORY as a path prefix, such as logs/2026-.")

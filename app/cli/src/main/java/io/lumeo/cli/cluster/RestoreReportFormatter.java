@@ -74,7 +74,7 @@ final class RestoreReportFormatter {
     for (var node : report.staleDatanodes()) {
       printer.line(
           ("%s missed the restore and is excluded; restore again, or wipe the datanode with"
-              + " 'lumeo cluster discard'")
+                  + " 'lumeo cluster discard'")
               .formatted(node));
     }
     if (!report.suspendedKeys().isEmpty()) {

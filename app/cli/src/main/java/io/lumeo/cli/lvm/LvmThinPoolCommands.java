@@ -37,7 +37,8 @@ final class LvmThinPoolCommands {
       @Option(
               names = "--metadata-size",
               paramLabel = "SIZE",
-              description = "Metadata size. LVM allocates a spare metadata volume of the same size.")
+              description =
+                  "Metadata size. LVM allocates a spare metadata volume of the same size.")
           @Nullable ByteSize metadata,
       @Option(
               names = "--chunk-size",

@@ -36,7 +36,10 @@ record AutoExtendCommands(CliSession session) {
 
   @Command(
       name = "run",
-      description = {"Apply the auto-extend rules now.", "The agent applies the rules after every poll."})
+      description = {
+        "Apply the auto-extend rules now.",
+        "The agent applies the rules after every poll."
+      })
   int run(@Mixin ManualRunOptions options) throws IOException, InterruptedException {
     return session.print(options, new MaintenanceService(session.context(options)).grow());
   }

@@ -18,7 +18,9 @@ final class PoolRestoreCommand implements Callable<Integer> {
 
   @Mixin private PoolRecoveryOptions options;
 
-  @Parameters(paramLabel = "DUMP", description = "XML file written by 'lumeo pool dump' or thin_dump.")
+  @Parameters(
+      paramLabel = "DUMP",
+      description = "XML file written by 'lumeo pool dump' or thin_dump.")
   private Path dump = Path.of("");
 
   PoolRestoreCommand(CliSession session) {

@@ -33,10 +33,12 @@ final class VolumeUmountCommand implements Callable<Integer> {
     var mount = new MountService(context).unmount(address.address);
     var printer = change.output.to(session.console());
     if (change.dryRun) {
-      return printer.dryRun("unmount '%s' from %s".formatted(mount.volume(), mount.mountPoint()));
+      return printer.dryRun(
+          "unmount '%s' from %s".formatted(mount.displayName(), mount.mountPoint()));
     }
     printer.done(
-        "'%s' is no longer mounted at %s".formatted(mount.volume(), mount.mountPoint()), mount);
+        "'%s' is no longer mounted at %s".formatted(mount.displayName(), mount.mountPoint()),
+        mount);
     return ExitCode.OK.code();
   }
 }

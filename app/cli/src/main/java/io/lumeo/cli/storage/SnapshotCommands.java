@@ -62,7 +62,8 @@ final class SnapshotCommands {
               names = "--store",
               paramLabel = "SIZE|PERCENT",
               converter = SnapshotStoreSizeConverter.class,
-              description = "Copy-on-write store size of a classic snapshot: 5G, or 20%% of its origin.")
+              description =
+                  "Copy-on-write store size of a classic snapshot: 5G, or 20%% of its origin.")
           Change.@Nullable StoreSize store,
       @Option(names = "--inactive", description = "Do not activate a thin snapshot.")
           boolean inactive,
@@ -212,7 +213,9 @@ final class SnapshotCommands {
               names = "--no-safety",
               description = "Skip the safety snapshot. The current content is lost.")
           boolean noSafety,
-      @Option(names = "--consume", description = "Remove the snapshot as part of the rollback, as an LVM merge does.")
+      @Option(
+              names = "--consume",
+              description = "Remove the snapshot as part of the rollback, as an LVM merge does.")
           boolean consume)
       throws StorageSystemException, IOException {
     requireSameSystem(address, to);

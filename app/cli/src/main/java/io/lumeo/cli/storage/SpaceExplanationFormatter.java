@@ -26,7 +26,7 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
     if (volume.debtBytes() > 0) {
       printer.line(
           ("%s of the volume could not be reserved, so writes may find no space; free or"
-              + " add space.")
+                  + " add space.")
               .formatted(HumanFormat.bytes(volume.debtBytes())));
     }
     table(

@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "trash", synopsisSubcommandLabel = "COMMAND")
 final class TrashCommands {
-  private static final String NAME = "Volume or snapshot, by its original name or its name in the trash.";
+  private static final String NAME =
+      "Volume or snapshot, by its original name or its name in the trash.";
 
   private final CliSession session;
 

@@ -104,6 +104,22 @@ class AuditCommandsTest {
     assertThat(numbers("audit list --target vg/a")).containsExactly(4L);
   }
 
+  @Test
+  void aSnapshotTargetExcludesOtherVolumes() throws IOException {
+    write(mondayOf("a"), mondayOf("b"));
+
+    assertThat(numbers("audit list --target a@monday")).containsExactly(4L);
+    assertThat(numbers("audit list --target vg/b@monday")).containsExactly(5L);
+    assertThat(numbers("audit list --target monday")).containsExactly(5L, 4L);
+  }
+
+  private static AuditEntry mondayOf(String volume) {
+    return AuditEntry.of("uid:0", "local", "snapshot.create", AuditResult.DONE, "asked")
+        .withTargets(List.of("volume-" + volume, "snapshot-" + volume), "")
+        .withChanges(
+            new TreeMap<>(Map.of("name", volume)), new TreeMap<>(Map.of("name", "monday")));
+  }
+
   private List<Object> numbers(String line) throws IOException {
     return ((List<?>) lumeo.json(line))
         .stream().<Object>map(item -> ((Map<?, ?>) item).get("sequence")).toList();

@@ -211,7 +211,8 @@ class MigrationCommandsTest {
 
   @Test
   void whatCouldNotEndIsNotBegun() {
-    lumeo.fails(3, "if you meant a directory, write ./elsewhere", "migration start old:photos elsewhere");
+    lumeo.fails(
+        3, "if you meant a directory, write ./elsewhere", "migration start old:photos elsewhere");
     lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(directory));
     assertThat(directory.resolve("elsewhere")).doesNotExist();
     lumeo.fails(4, "already in that pool", "migration start old:photos old");
@@ -260,7 +261,8 @@ class MigrationCommandsTest {
     assertThat(lumeo.ok("migration list")).contains("finishing");
 
     assertThat(stepwise("migration finish here:mail"))
-        .contains("is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that created it");
+        .contains(
+            "is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that created it");
     assertThat(lumeo.ok("plan list --host here")).doesNotContain("rename");
   }
 }

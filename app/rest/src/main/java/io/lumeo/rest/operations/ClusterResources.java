@@ -45,7 +45,11 @@ record ClusterResources(SystemRegistry systems) implements ResourceGroup {
                 call -> ApiResponse.ok(cluster(call).status()))
             .versionedBy("uuid", "rebalancing", "repairBytesPerSecond")
             .produces(BodyType.one(ClusterView.class)),
-        ApiRoute.of("PATCH", CLUSTER, "updates a cluster's rebalance state or repair rate limit", this::change)
+        ApiRoute.of(
+                "PATCH",
+                CLUSTER,
+                "updates a cluster's rebalance state or repair rate limit",
+                this::change)
             .consumes(BodyType.one(ClusterUpdateRequest.class))
             .produces(BodyType.one(ClusterView.class)),
         ApiRoute.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)

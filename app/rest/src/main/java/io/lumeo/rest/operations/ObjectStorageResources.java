@@ -103,7 +103,10 @@ record ObjectStorageResources(SystemRegistry systems) implements ResourceGroup {
             .requireRole(UserRole.ADMINISTRATOR)
             .produces(BodyType.many(AccessKeyView.class)),
         ApiRoute.of(
-                "POST", KEYS, "creates an access key; the secret is returned only once", this::createKey)
+                "POST",
+                KEYS,
+                "creates an access key; the secret is returned only once",
+                this::createKey)
             .requireRole(UserRole.ADMINISTRATOR)
             .consumes(BodyType.one(AccessKeyRequest.class))
             .produces(BodyType.one(AccessKeyStore.IssuedAccessKey.class)),

@@ -82,7 +82,10 @@ record PolicyResources(ManagedSystems managed, SystemRegistry systems) implement
             .paged()
             .produces(BodyType.many(RetentionDecisionView.class)),
         ApiRoute.of(
-                "GET", "/api/v1/growth", "explains the decisions of the auto-extend rules", this::growth)
+                "GET",
+                "/api/v1/growth",
+                "explains the decisions of the auto-extend rules",
+                this::growth)
             .produces(BodyType.many(GrowthView.class)));
   }
 

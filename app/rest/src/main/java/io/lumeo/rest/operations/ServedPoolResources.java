@@ -74,12 +74,11 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
 
   private ApiResponse export(RequestContext call) throws IOException {
     var name = call.pathParam("export");
-    var exports = served.exports(call.pathParam("system"));
-    for (var export : exports) {
-      if (export.name().equals(name)) {
-        return ApiResponse.ok(export);
-      }
+    var export = served.export(call.pathParam("system"), name);
+    if (export.isPresent()) {
+      return ApiResponse.ok(export.get());
     }
+    var exports = served.exports(call.pathParam("system"));
     var some = exports.stream().map(ExportView::name).limit(10).collect(Collectors.joining(", "));
     throw new StorageException.NotFound(
         "export '%s' does not exist; available exports: %s".formatted(name, some));

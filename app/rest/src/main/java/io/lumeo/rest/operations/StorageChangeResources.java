@@ -98,13 +98,13 @@ record StorageChangeResources(SystemRegistry systems) implements ResourceGroup {
             VOLUME + "/lock",
             "locks an encrypted volume",
             (context, call) -> new VolumeService(context).lock(ref(call))),
-        change(
-                "POST",
-                SNAPSHOTS,
-                "creates one or more snapshots atomically",
-                this::createSnapshots)
+        change("POST", SNAPSHOTS, "creates one or more snapshots atomically", this::createSnapshots)
             .consumes(BodyType.oneOrMany(SnapshotRequest.class)),
-        change("PATCH", SNAPSHOT, "changes a snapshot's name, tags or copy-on-write store size", this::update)
+        change(
+                "PATCH",
+                SNAPSHOT,
+                "changes a snapshot's name, tags or copy-on-write store size",
+                this::update)
             .consumes(BodyType.one(VolumeUpdateRequest.class)),
         change("DELETE", SNAPSHOT, "moves a snapshot to the trash", this::delete)
             .queryParam(KEEP_HOURS, "integer")

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// @param healthReason the problem, or empty
 /// @param status the worst of its health and alerts
 /// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
-/// @param isManaged whether a policy created it
+/// @param isCreatedByPolicy whether a policy created it
 /// @param policy that policy's ID, or null
 /// @param holders the names of its holds
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
@@ -76,7 +76,7 @@ public record VolumeView(
     String healthReason,
     DisplayStatus status,
     @Nullable UsageThresholds thresholds,
-    boolean isManaged,
+    boolean isCreatedByPolicy,
     @Nullable String policy,
     List<String> holders,
     boolean isOpen,

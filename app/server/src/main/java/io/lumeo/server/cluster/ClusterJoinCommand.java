@@ -15,7 +15,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo cluster join`: gets an administrator's credentials on another machine.
-@Command(footer = {"", "The join token is read from standard input. Create it with 'lumeo cluster token admin'."})
+@Command(
+    footer = {
+      "",
+      "The join token is read from standard input. Create it with 'lumeo cluster token admin'."
+    })
 public final class ClusterJoinCommand implements Callable<Integer> {
   private final CliConsole console;
 

@@ -15,7 +15,11 @@ import picocli.CommandLine.Option;
 
 /// `lumeo cluster resolve-disks`: accepts or sets aside the rolled-back disks of a stopped
 /// datanode.
-@Command(footer = {"", "Only disks that the datanode has rejected as outdated are changed. No data is deleted."})
+@Command(
+    footer = {
+      "",
+      "Only disks that the datanode has rejected as outdated are changed. No data is deleted."
+    })
 public final class ClusterResolveDisksCommand implements Callable<Integer> {
   private static final class Choice {
     @Option(

@@ -28,7 +28,8 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
+      description =
+          "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
   private String backup = "";
 
   @Option(

@@ -83,8 +83,8 @@ record ClusterStartupBanner(
     var origin = "http://" + SocketAddressFormatter.format(server.restAddress());
     return server
         .initialLoginLink()
-        .map(
-            link -> "WEB    %s%s  (one-time login link, valid for ten minutes)\n".formatted(origin, link))
+        .map(link ->
+            "WEB    %s%s  (one-time login link, valid for ten minutes)\n".formatted(origin, link))
         .orElse("WEB    %s/\n".formatted(origin));
   }
 }

@@ -104,7 +104,8 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
     }
     if (found.isEmpty()) {
       throw new StorageException.NotFound(
-          "%s has no configuration of a datanode; specify a file with -config".formatted(CONFIGURATIONS));
+          "%s has no configuration of a datanode; specify a file with -config"
+              .formatted(CONFIGURATIONS));
     }
     return List.copyOf(found);
   }

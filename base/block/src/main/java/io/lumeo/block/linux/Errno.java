@@ -48,7 +48,8 @@ public final class Errno {
       case 20 -> "not a directory (ENOTDIR)";
       case EISDIR -> "is a directory (EISDIR)";
       case EINVAL -> "invalid argument (EINVAL)";
-      case ENFILE, 24 -> "too many open files (EMFILE)";
+      case ENFILE -> "too many open files in the system (ENFILE)";
+      case 24 -> "too many open files (EMFILE)";
       case 26 -> "in use by a running program (ETXTBSY)";
       case EFBIG -> "file too large (EFBIG)";
       case ENOSPC -> "no space left (ENOSPC)";

@@ -67,7 +67,9 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
             .withQuery("replicas", "The number of replicas, 1 to 3.")
             .withQuery(
                 "erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
-            .withQuery("erasure_coding_after", "How long a full segment stays replicated before it is erasure-coded.")
+            .withQuery(
+                "erasure_coding_after",
+                "How long a full segment stays replicated before it is erasure-coded.")
             .withQuery("erasure_coding_min_bytes", "Files below this size are not erasure-coded.")
             .withQuery("confirm", CONFIRM),
         SnakeCaseJson.route(

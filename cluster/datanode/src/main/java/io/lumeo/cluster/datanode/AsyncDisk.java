@@ -292,7 +292,7 @@ final class AsyncDisk {
         Code.FAILED,
         outOfSpace
             ? ("disk %s is offline because its file system is full; free space on that"
-                + " file system, and restart the datanode")
+                    + " file system, and restart the datanode")
                 .formatted(name())
             : ("disk %s is offline after an error: %s; repair or replace it, then restart"
                     + " the datanode")

@@ -124,7 +124,7 @@ final class ReplicaTable {
       throw new ClusterException(
           Code.NOT_FOUND,
           ("this datanode has no complete replica of extent %d in generation %d; use"
-              + " another datanode")
+                  + " another datanode")
               .formatted(pid, generation));
     }
     return replica;

@@ -218,7 +218,8 @@ final class OrphanSegmentFinder {
             .orElseThrow(() ->
                 new ClusterException(
                     ClusterException.Code.FAILED,
-                    "all datanodes that hold %s are down; start one of them, or discard the data".formatted(id)));
+                    "all datanodes that hold %s are down; start one of them, or discard the data"
+                        .formatted(id)));
     var request =
         new DatanodeRequest.GetAllocation(slot.pid(), slot.generation(), DatanodeRequest.CLOSED);
     return admin.call(replica.address(), request, TIMEOUT).toBitSet().length();

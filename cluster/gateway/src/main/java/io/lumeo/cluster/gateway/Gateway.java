@@ -144,7 +144,8 @@ public final class Gateway implements RpcHandler {
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
     if (!(request instanceof GatewayRequest<?> known)) {
       return ClusterException.failure(
-          Code.INVALID, "%s is a gateway; send this request to another node".formatted(settings.node()));
+          Code.INVALID,
+          "%s is a gateway; send this request to another node".formatted(settings.node()));
     }
     return switch (known) {
       case GatewayRequest.DrainExtents(var lease, var pids) ->
@@ -210,7 +211,8 @@ public final class Gateway implements RpcHandler {
   private CompletableFuture<AttachedVolume> findOrAcquire(String name) {
     if (stopped) {
       return ClusterException.failure(
-          Code.REFUSED, "gateway %s is stopping; connect to another gateway".formatted(settings.node()));
+          Code.REFUSED,
+          "gateway %s is stopping; connect to another gateway".formatted(settings.node()));
     }
     return context.then(
         volumes.isEmpty() ? GatewayContext.done() : renew(),

@@ -97,7 +97,7 @@ public final class ClusterJoinClient {
       throw new ClusterException(
           ClusterException.Code.UNREACHABLE,
           ("cannot join through %s: %s; check that the address is a master of the cluster"
-              + " that issued the token")
+                  + " that issued the token")
               .formatted(address, RpcClientConnection.reason(e)));
     }
     return NodeCredentials.store(

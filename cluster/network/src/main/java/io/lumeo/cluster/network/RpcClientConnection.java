@@ -133,7 +133,8 @@ final class RpcClientConnection {
       fail(
           call,
           unreachable(
-              "a %s listens at that address; check the address".formatted(JsonRecordMapper.enumName(role))));
+              "a %s listens at that address; check the address"
+                  .formatted(JsonRecordMapper.enumName(role))));
       return;
     }
     var conflict = connection.versionConflict();

@@ -100,7 +100,9 @@ final class RpcMessageCodec {
                 ClusterException.Code.INVALID,
                 "a node that runs %s does not support the request"
                     .formatted(SoftwareVersion.CURRENT),
-                RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish the upgrade with '{command}'"));
+                RemedyAction.UPGRADE_CLUSTER
+                    .of()
+                    .withInstruction("finish the upgrade with '{command}'"));
           }
           yield (ClusterRequest<?>) bind(fields, frame, type);
         }

@@ -68,8 +68,8 @@ final class DiskDirectoryOpener {
       if (name.startsWith(OWNER) && !own.contains(name)) {
         throw new StorageException.InvalidArgument(
             ("%s belongs to datanode %s and may hold the only replicas; mount the disk on"
-                + " that datanode, or delete only the file %s if this datanode replaces that"
-                + " datanode in a restored cluster")
+                    + " that datanode, or delete only the file %s if this datanode replaces that"
+                    + " datanode in a restored cluster")
                 .formatted(
                     disk.directory(),
                     name.substring(OWNER.length()),

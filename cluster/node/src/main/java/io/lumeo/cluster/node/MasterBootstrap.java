@@ -165,7 +165,8 @@ final class MasterBootstrap implements NodeHealthReporter {
     metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
     metrics.gauge(
         "raft_silent_members", "Masters that the leader cannot reach.", status.silent().size());
-    metrics.gauge("metadata_count", "Total number of volumes, snapshots and extents.", stats.metadataCount());
+    metrics.gauge(
+        "metadata_count", "Total number of volumes, snapshots and extents.", stats.metadataCount());
     metrics.gauge(
         "file_metadata_ratio",
         "Fraction of the file metadata memory limit in use; new files are rejected at 1.",

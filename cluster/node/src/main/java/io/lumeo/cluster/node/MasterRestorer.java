@@ -92,7 +92,7 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
       throw new StorageException.InvalidArgument(
           ("%s was not a master when the backup was taken; delete %s so that this master"
-              + " joins the others after the restore")
+                  + " joins the others after the restore")
               .formatted(configuration.id(), directory()));
     }
     consensus.bootstrap(raft, backup.masters());

@@ -125,7 +125,7 @@ record RaftLogOpener(
   private StorageException recoveryFailed(StorageException damage, String reason) {
     return new StorageException.Damaged(
         ("%s, and %s cannot recover its state from other masters: %s; restart it when the"
-            + " other masters have a quorum")
+                + " other masters have a quorum")
             .formatted(damage.getMessage(), configuration.id(), reason),
         RemedyAction.EXPLAIN_MASTER_EXPORT
             .of()

@@ -90,7 +90,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
       target.fill((byte) 0);
       throw new ChecksumMismatchException(
           ("checksum mismatch in the 4 KiB at offset %d of %s; rewrite the block from"
-              + " another replica")
+                  + " another replica")
               .formatted(
                   StoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
                   journal.file(StoreFileType.DATA).name()));

@@ -62,7 +62,7 @@ public final class LvmChangeValidator {
     if (row.shared()) {
       throw new Refused(
           ("volume group %s is shared with other hosts through lvmlockd; change it with the"
-              + " LVM tools")
+                  + " LVM tools")
               .formatted(name));
     }
     if (LvmHealthEvaluator.isForeign(row, host.settings().systemId())) {
@@ -226,7 +226,7 @@ public final class LvmChangeValidator {
       if (!origin.get().poolUuid().equals(volume.poolUuid())) {
         throw new Unsupported(
             ("%s depends on external origin %s, which is not transferred; copy the external"
-                + " origin first")
+                    + " origin first")
                 .formatted(volume.fullName(), origin.get().fullName()));
       }
       origin = context.group().volume(origin.get().origin());
@@ -430,7 +430,7 @@ public final class LvmChangeValidator {
         || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
       throw new Refused(
           ("the metadata of %s is read-only because it is full or could not be written;"
-              + " extend the metadata, or deactivate and repair the pool")
+                  + " extend the metadata, or deactivate and repair the pool")
               .formatted(pool.fullName()));
     }
     if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
@@ -499,7 +499,7 @@ public final class LvmChangeValidator {
     if (context.host().isUsedExternally(pool)) {
       throw new Refused(
           ("another program, such as containerd or Docker, keeps its own thin devices in"
-              + " %s, and LVM's devices would collide with them; use another pool")
+                  + " %s, and LVM's devices would collide with them; use another pool")
               .formatted(pool.fullName()));
     }
     int threshold =

@@ -285,7 +285,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
           ("%s has no spare metadata volume large enough to repair the metadata of %s; free"
-              + " enough space in the volume group and run: lvconvert --repair %s")
+                  + " enough space in the volume group and run: lvconvert --repair %s")
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;

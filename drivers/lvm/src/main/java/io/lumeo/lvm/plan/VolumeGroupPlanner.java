@@ -75,7 +75,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (context.hasThinPools()) {
       throw new Refused(
           ("%s has thin pools, which would fail to start because a restore does not cover"
-              + " thin pool metadata; restore from the trash instead")
+                  + " thin pool metadata; restore from the trash instead")
               .formatted(context.groupName()));
     }
     var text = context.inputs().backups().get(change.backup());

@@ -265,7 +265,8 @@ class LvmPlansTest {
         List.<StoreSize>of(new StoreSize.OfOrigin(100), new StoreSize.Bytes(9000 * MIB))) {
       var plan = system.plan(new Change.CreateSnapshot(data.uuid, "s", size, true, false, NONE));
       assertThat(commands(plan).getFirst()).startsWith("lvcreate -s -l 51 -n s");
-      assertThat(plan.notes()).contains("the store can hold all of the origin, so it cannot overflow");
+      assertThat(plan.notes())
+          .contains("the store can hold all of the origin, so it cannot overflow");
     }
     var snapshot = host.classic("old", "data", 51);
     host.thick("large", 600);

@@ -147,7 +147,9 @@ public record Superblock(
       throw new StorageException.Damaged(
           "the metadata device is not formatted: its superblock is all zeroes",
           RemedyAction.REPAIR_POOL.of().withInstruction("if it held a pool, run '{command}'"),
-          RemedyAction.CREATE_POOL.of().withInstruction("only if it never held a pool, run '{command}'"));
+          RemedyAction.CREATE_POOL
+              .of()
+              .withInstruction("only if it never held a pool, run '{command}'"));
     }
     if (block.get(U64, MAGIC_OFFSET) != MAGIC) {
       throw new StorageException.Damaged(

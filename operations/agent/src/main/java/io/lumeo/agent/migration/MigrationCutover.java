@@ -408,7 +408,7 @@ public final class MigrationCutover {
         .orElseThrow(() ->
             new StorageSystemException.Refused(
                 ("%s; the old volume may be out of date, so it is not transferred again;"
-                    + " cancel the migration, which keeps the old volume")
+                        + " cancel the migration, which keeps the old volume")
                     .formatted(run.goneSince())));
   }
 

@@ -204,7 +204,7 @@ public record MigrationRun(
     if (fenced.isPresent()) {
       throw new StorageSystemException.Unreachable(
           ("%s; the new volume may be in use on the target. If it is not, rename %s and"
-              + " cancel again")
+                  + " cancel again")
               .formatted(failure.getMessage(), fenced.get().name()),
           failure);
     }

@@ -280,7 +280,7 @@ public record VolumeMigrator(
       } catch (StorageSystemException | IOException failure) {
         throw new StorageSystemException.PartiallyApplied(
             ("the volume has moved to %s, but its policy could not be removed: %s; then"
-                + " finish the migration again")
+                    + " finish the migration again")
                 .formatted(moved.volume(), failure.getMessage()),
             failure);
       }

@@ -45,7 +45,9 @@ public record CopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
                 .formatted(
                     host.name(),
                     pool.map(name -> " " + name).orElse(""),
-                    all.isEmpty() ? "create a thin pool on that host first" : "it has " + names(inventory, all)))
+                    all.isEmpty()
+                        ? "create a thin pool on that host first"
+                        : "it has " + names(inventory, all)))
         : new Refused(
             "%s has several pools that could hold copies; specify one of: %s"
                 .formatted(host.name(), names(inventory, meant)));

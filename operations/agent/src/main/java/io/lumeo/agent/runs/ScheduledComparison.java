@@ -49,7 +49,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
     }
     var report = new RunReport();
     for (var snapshot : oneCopiedPerVolume(here, there)) {
-      var name = here.nameOf(snapshot);
+      var name = here.displayNameOf(snapshot);
       try {
         report.add(
             name,

@@ -291,7 +291,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     if (host.throughHelper()) {
       throw new Refused(
           ("cannot read the volumes of %s: this process is not root, and the root helper"
-              + " does not expose volume contents; run the command as root, or connect by ssh")
+                  + " does not expose volume contents; run the command as root, or connect by ssh")
               .formatted(host.name()));
     }
   }

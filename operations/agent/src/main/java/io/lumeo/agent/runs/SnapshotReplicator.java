@@ -123,7 +123,9 @@ public final class SnapshotReplicator {
         for (var holder : VolumeSelection.facts(snapshot).holds()) {
           if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
             release(
-                snapshot, holder, "policy %s is no longer copied to that target".formatted(run.policy()));
+                snapshot,
+                holder,
+                "policy %s is no longer copied to that target".formatted(run.policy()));
           }
         }
       }
@@ -307,7 +309,7 @@ public final class SnapshotReplicator {
     private boolean copy(String volume, List<Volume> missing) throws IOException {
       var turn = attempts.failures(volume) / ATTEMPTS_IN_A_ROW % missing.size();
       var snapshot = missing.get(turn);
-      var name = here.nameOf(snapshot);
+      var name = here.displayNameOf(snapshot);
       try {
         var there = resolveTarget(); // names were given since
         var stop =
@@ -438,8 +440,8 @@ public final class SnapshotReplicator {
           .ifPresent(classic ->
               reasons.add(
                   ("%s is a classic snapshot, and only thin snapshots can be copied; leave"
-                      + " its volume out of this policy")
-                      .formatted(here.nameOf(classic))));
+                          + " its volume out of this policy")
+                      .formatted(here.displayNameOf(classic))));
       var reason = reasons.isEmpty() ? null : String.join("; ", reasons);
       context.report(ProblemCode.COPY_FAILED, copies.id(), reason);
     }

@@ -148,7 +148,7 @@ final class SnapshotRun {
   private void refuseGroup() throws IOException {
     var reason =
         ("policy %s snapshots its volumes together, and another of its volumes cannot be"
-            + " snapshotted")
+                + " snapshotted")
             .formatted(policy.id());
     for (var one : wanted) {
       report.add(one.name, context.refuse(intent("snapshot.create", one.volume), reason));
@@ -246,7 +246,7 @@ final class SnapshotRun {
     for (var snapshot : snapshots) {
       var deleted = delete(snapshot, reason);
       if (!deleted.isSuccess()) {
-        report.add(inventory.nameOf(snapshot), deleted);
+        report.add(inventory.displayNameOf(snapshot), deleted);
       }
     }
   }

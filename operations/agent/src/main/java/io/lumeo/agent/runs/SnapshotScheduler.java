@@ -150,7 +150,10 @@ public final class SnapshotScheduler {
             }
           }
         } else {
-          end(run, RunRecord.Result.FAILED, "the run was interrupted, and its policy no longer exists");
+          end(
+              run,
+              RunRecord.Result.FAILED,
+              "the run was interrupted, and its policy no longer exists");
         }
         any = true;
       }

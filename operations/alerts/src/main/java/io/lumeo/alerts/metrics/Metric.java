@@ -30,8 +30,7 @@ public enum Metric {
       "host vg pool", "Projected metadata usage when the pool's data is full at its current size."),
   THIN_POOL_CHUNK_SIZE_BYTES("host vg pool", "Allocation unit of the pool."),
   THIN_POOL_VIRTUAL_BYTES(
-      "host vg pool scope",
-      "Total size of the pool's volumes. Scope 'all' includes snapshots."),
+      "host vg pool scope", "Total size of the pool's volumes. Scope 'all' includes snapshots."),
   THIN_POOL_STATE("host vg pool state", "1 for the state the pool is in, 0 for the others."),
   THIN_POOL_AUTOEXTEND_MISCONFIGURED(
       "host vg pool",
@@ -91,7 +90,8 @@ public enum Metric {
   POLICY_RUNS_TOTAL(Type.COUNTER, "host policy result", "Runs of the policy."),
   CLEANUP_FAILED("host policy", "1 if expired snapshots could not be removed."),
   VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS(
-      "host policy", "Time of the policy's last snapshot verification. Before the first one, the time"
+      "host policy",
+      "Time of the policy's last snapshot verification. Before the first one, the time"
           + " the policy started."),
   VERIFICATION_FAILED(
       "host policy", "1 if the last verification failed; unverifiable snapshots do not count."),

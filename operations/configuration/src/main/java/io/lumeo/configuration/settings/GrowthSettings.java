@@ -63,9 +63,7 @@ public record GrowthSettings(
               ConfigTypes.PATH_GLOB,
               "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store",
-              ConfigTypes.PATH_GLOB,
-              "the classic snapshots to extend: vg0/home-snap*")
+              "store", ConfigTypes.PATH_GLOB, "the classic snapshots to extend: vg0/home-snap*")
           .withDefault(
               "fileSystem",
               ConfigTypes.oneOf(FileSystemAction.class),
@@ -108,7 +106,8 @@ public record GrowthSettings(
               "spareDevices",
               ConfigTypes.PATH.map(Path::toString),
               "devices that may be added to the volume group when it is out of space")
-          .optional("metadata", METADATA, "auto-extend settings for pool metadata and its spare volume")
+          .optional(
+              "metadata", METADATA, "auto-extend settings for pool metadata and its spare volume")
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)

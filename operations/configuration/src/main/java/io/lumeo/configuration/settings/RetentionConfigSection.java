@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 public final class RetentionConfigSection {
   private static final ConfigScalarType<Integer> COUNT =
       ConfigTypes.integer(0, RetentionPolicy.MAX_KEPT);
-  private static final String PERIODS = "keep one snapshot for each of the last N %s that have snapshots";
+  private static final String PERIODS =
+      "keep one snapshot for each of the last N %s that have snapshots";
   private static final List<String> RULES =
       List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
 
@@ -87,7 +88,8 @@ public final class RetentionConfigSection {
   private static void check(ConfigValues values) {
     values.find("limit", Integer.class).ifPresent(limit -> checkLimit(values, limit));
     if (!values.has("within") && RULES.stream().allMatch(key -> values.is(key, 0))) {
-      values.addError("keeps only the minimum; set hourly, daily, weekly, monthly, yearly, last, or within");
+      values.addError(
+          "keeps only the minimum; set hourly, daily, weekly, monthly, yearly, last, or within");
     }
   }
 

@@ -102,7 +102,8 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
           "%s is a temporary clone from a verification".formatted(name(volume)),
           List.of(
               advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
-              manual("Resume the clone's unfinished plan; a running agent does this automatically.")));
+              manual(
+                  "Resume the clone's unfinished plan; a running agent does this automatically.")));
     }
   }
 

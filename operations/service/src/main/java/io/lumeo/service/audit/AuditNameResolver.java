@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +74,17 @@ public final class AuditNameResolver {
         .filter(named -> named.getValue().equals(name))
         .map(Map.Entry::getKey)
         .distinct();
+  }
+
+  /// The UUIDs of the snapshots that were taken of a volume that never has this name in the
+  /// records.
+  static Set<String> snapshotsOfOtherVolumes(String volume, List<AuditRow> lines) {
+    var origins = uuids(volume, lines).toList();
+    return lines.stream()
+        .filter(line -> line.verb().equals("snapshot.create") && line.targets().size() == 2)
+        .filter(line -> !origins.contains(line.targets().getFirst()))
+        .map(line -> line.targets().getLast())
+        .collect(Collectors.toSet());
   }
 
   /// The fields describe the first target; a created object is the second target.

@@ -132,7 +132,12 @@ public record AuditService(LocalServiceContext context) {
     var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
       var wanted = target.names(target.path().contains("/") && isRecorded(target));
-      naming = find(configuration, wanted.stream().map(AuditNameResolver::queryByName).toList());
+      naming =
+          find(
+              configuration,
+              Stream.concat(wanted.stream(), target.volume().stream())
+                  .map(AuditNameResolver::queryByName)
+                  .toList());
       queries =
           target
               .objects(wanted, naming)

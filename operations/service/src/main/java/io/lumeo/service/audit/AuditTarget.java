@@ -7,6 +7,8 @@ import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,11 +50,24 @@ record AuditTarget(Configuration configuration, String system, String path) {
 
   /// The targets to search for: the path, and the UUIDs of objects with one of its [#names].
   ///
-  /// @param naming the records that mention those names
+  /// @param naming the records that mention those names or the [#volume]
   Stream<String> objects(List<String> names, List<AuditRow> naming) {
     var own =
         naming.stream().filter(line -> system.isEmpty() || line.system().equals(system)).toList();
+    var excluded =
+        volume().map(name -> AuditNameResolver.snapshotsOfOtherVolumes(name, own)).orElse(Set.of());
     return Stream.concat(
-        Stream.of(path), names.stream().flatMap(name -> AuditNameResolver.uuids(name, own)));
+        Stream.of(path),
+        names.stream()
+            .flatMap(name -> AuditNameResolver.uuids(name, own))
+            .filter(uuid -> !excluded.contains(uuid)));
+  }
+
+  /// `photos` in `pool/photos@monday`; empty if the path has no snapshot.
+  Optional<String> volume() {
+    int at = path.lastIndexOf('@');
+    return at <= 0
+        ? Optional.empty()
+        : Optional.of(path.substring(path.lastIndexOf('/', at) + 1, at));
   }
 }

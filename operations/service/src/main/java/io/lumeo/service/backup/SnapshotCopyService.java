@@ -184,7 +184,9 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
 
   void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
     if (!named.snapshot().isSnapshot()) {
-      context.warn("snapshot %s was created and kept; copy that snapshot to resume".formatted(source.name()));
+      context.warn(
+          "snapshot %s was created and kept; copy that snapshot to resume"
+              .formatted(source.name()));
     }
   }
 

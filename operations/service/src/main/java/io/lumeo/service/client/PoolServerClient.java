@@ -131,7 +131,7 @@ public final class PoolServerClient {
             .nbd()
             .orElseThrow(() ->
                 new StorageException.Unsupported(
-                    "cannot read '%s' because the server has NBD disabled; start it with --socket"
+                    "cannot read '%s' because the server has NBD disabled; start it with --nbd unix"
                         .formatted(name)));
     var client = NbdClient.connect(address, name);
     try {

@@ -206,7 +206,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       throws StorageSystemException {
     if (report.staleDatanodes().contains(id)) {
       return ("all replicas on %s will be deleted, including any that are newer than the"
-          + " cluster's data")
+              + " cluster's data")
           .formatted(id);
     }
     if (report.heldSegments().contains(id)) {

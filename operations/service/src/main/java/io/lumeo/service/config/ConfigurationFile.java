@@ -114,9 +114,9 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
             .of()
             .withInstruction(
                 ("specify a file with --config ('%s' creates one in the pool directory,"
-                    + " such as lumeo-data/lumeo.yaml); to write your own, start with 'hosts:"
-                    + " [%s]' and see lumeo.example.yaml; or import an lvm-autoscaler"
-                    + " configuration with '{command}'")
+                        + " such as lumeo-data/lumeo.yaml); to write your own, start with 'hosts:"
+                        + " [%s]' and see lumeo.example.yaml; or import an lvm-autoscaler"
+                        + " configuration with '{command}'")
                     .formatted(RemedyAction.SERVE_POOL.of().command(), host)));
   }
 

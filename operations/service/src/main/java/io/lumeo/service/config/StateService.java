@@ -111,7 +111,8 @@ public record StateService(LocalServiceContext context) {
     var writer = StateDatabase.ownerPid(state);
     if (writer.isPresent()) {
       throw new StorageException.Busy(
-          "%s is in use by process %d; stop that process first".formatted(state, writer.getAsLong()));
+          "%s is in use by process %d; stop that process first"
+              .formatted(state, writer.getAsLong()));
     }
     var main = context.file().path();
     context.confirm("Lumeo's current state will be replaced by %s".formatted(file));

@@ -43,7 +43,10 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
       var names = new VolumeNameResolver(system.basicInventory());
       for (var volume : names.inventory().volumes()) {
         if (uuids.contains(volume.uuid())) {
-          requireUnmounted(volume.storedName());
+          var snapshot = names.ownerName(volume).map(owner -> owner + "@" + volume.name());
+          requireUnmounted(
+              volume.storedName(),
+              MountRecord.displayName(volume.storedName(), snapshot.orElse(null)));
           var origin = names.anyOrigin(volume);
           if (volume.isSnapshot() && origin.isPresent()) {
             requireUnmounted(origin.get().name() + "@" + volume.name());
@@ -65,7 +68,11 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
   }
 
   private void requireUnmounted(String name) throws StorageSystemException {
-    var mountPoint = mountPoint(name);
+    requireUnmounted(name, name);
+  }
+
+  private void requireUnmounted(String key, String name) throws StorageSystemException {
+    var mountPoint = mountPoint(key);
     if (mountPoint.isPresent()) {
       throw new StorageSystemException.Busy(
           "'%s' is mounted at %s".formatted(name, mountPoint.get()),

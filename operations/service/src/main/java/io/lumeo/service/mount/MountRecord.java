@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// The completed steps of mounting a volume, so that a partial mount can be undone. Each step is
 /// saved to [MountRecordStore] before the next begins.
 ///
+/// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
 /// @param bootId the kernel's boot ID; processes and devices of another boot are gone
 /// @param fuseDirectory the directory in which the volume appears as the file `disk`, or null
 /// @param fusePid the FUSE client's PID, or null
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param nbdStartTicks its start time, or null if it has exited
 public record MountRecord(
     String volume,
+    @Nullable String snapshot,
     String mountPoint,
     boolean readOnly,
     String bootId,
@@ -22,19 +24,53 @@ public record MountRecord(
     @Nullable Long nbdPid,
     @Nullable Long nbdStartTicks) {
 
+  /// The name for messages: `VOLUME@SNAPSHOT` instead of an alias.
+  public String displayName() {
+    return displayName(volume, snapshot);
+  }
+
+  static String displayName(String volume, @Nullable String snapshot) {
+    return snapshot == null || snapshot.endsWith("@" + volume) ? volume : snapshot;
+  }
+
   /// Before the first step.
   static MountRecord planned(String volume, String mountPoint, boolean readOnly, String bootId) {
-    return new MountRecord(volume, mountPoint, readOnly, bootId, null, null, null, null, null);
+    return new MountRecord(
+        volume, null, mountPoint, readOnly, bootId, null, null, null, null, null);
+  }
+
+  MountRecord withSnapshot(@Nullable String name) {
+    return new MountRecord(
+        volume,
+        name,
+        mountPoint,
+        readOnly,
+        bootId,
+        fuseDirectory,
+        fusePid,
+        device,
+        nbdPid,
+        nbdStartTicks);
   }
 
   MountRecord withFuse(String directory, @Nullable Long pid) {
     return new MountRecord(
-        volume, mountPoint, readOnly, bootId, directory, pid, device, nbdPid, nbdStartTicks);
+        volume,
+        snapshot,
+        mountPoint,
+        readOnly,
+        bootId,
+        directory,
+        pid,
+        device,
+        nbdPid,
+        nbdStartTicks);
   }
 
   MountRecord withDevice(String attached) {
     return new MountRecord(
         volume,
+        snapshot,
         mountPoint,
         readOnly,
         bootId,
@@ -48,6 +84,7 @@ public record MountRecord(
   MountRecord withConnection(NbdDevices.DeviceConnection connection) {
     return new MountRecord(
         volume,
+        snapshot,
         mountPoint,
         readOnly,
         bootId,
@@ -61,7 +98,7 @@ public record MountRecord(
   /// The record after a reboot: files, but no process and no device.
   MountRecord afterReboot() {
     return new MountRecord(
-        volume, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
+        volume, snapshot, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
   }
 
   /// The NBD device's connection, or null if there is none or it is unknown.

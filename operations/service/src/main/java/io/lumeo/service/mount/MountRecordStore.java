@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// Stores each active mount as `mounts/<volume>.json` in the pool directory.
 ///
@@ -60,6 +62,39 @@ final class MountRecordStore {
       return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterReboot());
     } catch (NoSuchFileException _) {
       return Optional.empty();
+    }
+  }
+
+  /// Returns the key of the mounted volume with this name, or else of the mounted snapshot. An
+  /// unknown name is returned as it is.
+  ///
+  /// @throws StorageException.InvalidArgument if several mounted snapshots have the name
+  String resolve(String name) throws IOException {
+    if (read(name).filter(mount -> mount.snapshot() == null).isPresent()) {
+      return name;
+    }
+    var keys = new TreeMap<String, String>();
+    for (var key : keys()) {
+      read(key)
+          .map(MountRecord::snapshot)
+          .filter(snapshot -> snapshot.endsWith("@" + name))
+          .ifPresent(snapshot -> keys.put(snapshot, key));
+    }
+    if (keys.size() > 1) {
+      throw new StorageException.InvalidArgument(
+          "%s is ambiguous; specify one of: %s".formatted(name, String.join(", ", keys.keySet())));
+    }
+    return keys.values().stream().findFirst().orElse(name);
+  }
+
+  private List<String> keys() throws IOException {
+    try (var records = open()) {
+      return records.list().stream()
+          .filter(file -> file.endsWith(RECORD))
+          .map(file -> file.substring(0, file.length() - RECORD.length()))
+          .toList();
+    } catch (NoSuchFileException _) {
+      return List.of(); // nothing is mounted
     }
   }
 

@@ -47,12 +47,12 @@ public record MountService(LocalServiceContext context) {
     mounts.check(request);
     var owner = mounts.foreignOwner();
     if (context.dryRun()) {
-      return new MountResult(request.name(), directory, owner, null);
+      return new MountResult(request.displayName(), directory, owner, null);
     }
     if (owner.isPresent()) {
-      confirmForeign(directory, request.name(), owner.get());
+      confirmForeign(directory, request, owner.get());
     }
-    return new MountResult(request.name(), directory, owner, mounts.mount(request));
+    return new MountResult(request.displayName(), directory, owner, mounts.mount(request));
   }
 
   /// Unmounts a volume and detaches its device, also if its server has died.
@@ -61,9 +61,18 @@ public record MountService(LocalServiceContext context) {
   /// @throws IOException if the caller is not root, or the volume is busy or not mounted
   public MountRecord unmount(StorageAddress address) throws StorageSystemException, IOException {
     var directory = directory(address);
-    var name = recordName(directory, address);
+    var found = lookUp(directory, address);
+    // A plain name is resolved among the mounts: a gateway directory has no credentials, and
+    // unmounting must work after the server has died.
+    var key =
+        found.isPresent()
+            ? found.get().volume().storedName()
+            : MountRecordStore.of(directory).resolve(address.path());
     var mounts = new VolumeMounter(directory, new ExternalToolRunner());
-    return context.dryRun() ? mounts.find(name) : mounts.umount(name);
+    var mount =
+        mounts.find(
+            key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
+    return context.dryRun() ? mount : mounts.umount(mount);
   }
 
   private Path directory(StorageAddress address) throws StorageSystemException, IOException {
@@ -86,15 +95,20 @@ public record MountService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
     String name;
+    String snapshot;
     String exportName;
     GatewayDirectory.ExportState export;
     if (gateway.isPresent()) {
-      var volume = lookUp(directory, address);
+      var found = lookUp(directory, address);
+      var volume = found.map(NamedVolume::volume);
+      snapshot = found.map(NamedVolume::snapshot).orElse(null);
       name = volume.map(Volume::storedName).orElse(address.path());
       exportName = volume.map(MountService::exportName).orElse(name);
       export = gateway.get().inspect(exportName);
     } else {
-      var volume = IncompleteCopyValidator.check(find(directory, address));
+      var found = find(directory, address);
+      var volume = IncompleteCopyValidator.check(found.volume());
+      snapshot = found.snapshot();
       var data = volume.data();
       name = volume.storedName();
       exportName = exportName(volume);
@@ -105,6 +119,7 @@ public record MountService(LocalServiceContext context) {
     }
     return new VolumeMounter.MountRequest(
         name,
+        snapshot,
         exportName,
         options.mountPoint().toAbsolutePath(),
         options.fileSystem(),
@@ -114,17 +129,19 @@ public record MountService(LocalServiceContext context) {
         options.dev());
   }
 
-  private Volume find(Path directory, StorageAddress address)
+  /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
+  private record NamedVolume(Volume volume, @Nullable String snapshot) {}
+
+  private NamedVolume find(Path directory, StorageAddress address)
       throws StorageSystemException, IOException {
     return context.read(
-        StorageAddress.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
-  }
-
-  /// The key of the mount record. A plain name is not resolved: a gateway directory has no
-  /// credentials, and unmounting must work after the server has died.
-  private String recordName(Path dir, StorageAddress address)
-      throws StorageSystemException, IOException {
-    return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
+        StorageAddress.systemOf(directory),
+        (_, names) -> {
+          var volume = names.volumeOrSnapshot(address.path());
+          return new NamedVolume(
+              volume,
+              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
+        });
   }
 
   private static StorageException noDirectory() {
@@ -134,23 +151,24 @@ public record MountService(LocalServiceContext context) {
   }
 
   /// The kernel trusts file system metadata, which the pool's owner controls.
-  private void confirmForeign(Path directory, String name, String owner) throws IOException {
+  private void confirmForeign(Path directory, VolumeMounter.MountRequest request, String owner)
+      throws IOException {
     var warning =
         "the pool in %s belongs to user %s, who will control what the kernel reads from '%s'"
-            .formatted(directory, owner, name);
+            .formatted(directory, owner, request.displayName());
     if (!context.requester().prompts()) {
       context.warn(warning);
     }
     context.confirm(warning);
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(name).close(); // fails if another user serves the socket
+      server.get().open(request.export()).close(); // fails if another user serves the socket
     }
   }
 
   /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
   /// these as export names.
-  private Optional<Volume> lookUp(Path dir, StorageAddress address)
+  private Optional<NamedVolume> lookUp(Path dir, StorageAddress address)
       throws StorageSystemException, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {

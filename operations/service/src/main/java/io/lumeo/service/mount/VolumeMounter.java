@@ -53,19 +53,25 @@ final class VolumeMounter {
   ///
   /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
   ///   credentials to resolve it
+  /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
   /// @param export the NBD export name
   /// @param written whether the volume contains any data or has an external origin
   /// @param suid whether set-user-ID bits and file capabilities take effect
   /// @param dev whether device files can be opened
   record MountRequest(
       String name,
+      @Nullable String snapshot,
       String export,
       Path mountPoint,
       @Nullable FileSystemType fileSystem,
       boolean readOnly,
       boolean written,
       boolean suid,
-      boolean dev) {}
+      boolean dev) {
+    String displayName() {
+      return MountRecord.displayName(name, snapshot);
+    }
+  }
 
   /// Mounts the volume. A failure leaves nothing behind but the mount point.
   MountRecord mount(MountRequest request) throws IOException {
@@ -75,10 +81,11 @@ final class VolumeMounter {
     Files.createDirectories(request.mountPoint());
     var mount =
         MountRecord.planned(
-            request.name(),
-            request.mountPoint().toRealPath().toString(),
-            request.readOnly(),
-            records.bootId());
+                request.name(),
+                request.mountPoint().toRealPath().toString(),
+                request.readOnly(),
+                records.bootId())
+            .withSnapshot(request.snapshot());
     try {
       mount = attach(socket, request.export(), mount);
       var type = fileSystem(request, device(mount));
@@ -103,8 +110,8 @@ final class VolumeMounter {
     var mountedAt = mountPoint(request.name());
     if (mountedAt.isPresent()) {
       throw new StorageException.AlreadyExists(
-          "'%s' is mounted at %s".formatted(request.name(), mountedAt.get()),
-          unmountRemedy(request.name(), directory)
+          "'%s' is mounted at %s".formatted(request.displayName(), mountedAt.get()),
+          unmountRemedy(request.displayName(), directory)
               .withInstruction("unmount it first with '{command}'"));
     }
     return socket;
@@ -254,36 +261,36 @@ final class VolumeMounter {
       if (found.equals(FileSystemInfo.ENCRYPTED)) {
         throw new StorageException.InvalidArgument(
             ("'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and"
-                + " mount the unlocked device")
-                .formatted(request.name()));
+                    + " mount the unlocked device")
+                .formatted(request.displayName()));
       }
       if (found.equals("gpt") || found.equals("dos")) {
         throw new StorageException.InvalidArgument(
             "'%s' has partitions (%s); attach it with nbd-client and mount one of them, such as /dev/nbd0p1"
-                .formatted(request.name(), found));
+                .formatted(request.displayName(), found));
       }
       if (wanted != null && !found.equals(wanted.typeName())) {
         throw new StorageException.AlreadyExists(
             "'%s' already contains %s and will not be reformatted; omit --fs to mount it"
-                .formatted(request.name(), found));
+                .formatted(request.displayName(), found));
       }
       return found;
     }
     if (request.readOnly()) {
       throw new StorageException.ReadOnly(
           "'%s' has no file system and is read-only; create the file system on a writable volume"
-              .formatted(request.name()));
+              .formatted(request.displayName()));
     }
     if (wanted == null) {
       throw new StorageException.InvalidArgument(
           "'%s' has no file system; create one with --fs ext4 or --fs xfs"
-              .formatted(request.name()));
+              .formatted(request.displayName()));
     }
     if (request.written()) {
       throw new StorageException.AlreadyExists(
           ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
                   + " or trim this one if the data is not needed")
-              .formatted(request.name()));
+              .formatted(request.displayName()));
     }
     tools.runChecked(wanted.debianPackage(), wanted.mkfsCommand(device));
     return wanted.typeName();
@@ -312,17 +319,16 @@ final class VolumeMounter {
   }
 
   /// Unmounts the volume and detaches its devices.
-  MountRecord umount(String name) throws IOException {
-    var mount = find(name);
+  MountRecord umount(MountRecord mount) throws IOException {
     requireRoot();
     undo(mount);
     return mount;
   }
 
-  /// Returns the volume's mount record.
-  MountRecord find(String name) throws IOException {
+  /// Returns the mount record with this key. `name` is for the error message.
+  MountRecord find(String key, String name) throws IOException {
     return records
-        .read(name)
+        .read(key)
         .orElseThrow(() ->
             new StorageException.NotFound(
                 "'%s' is not mounted by '%s'"
@@ -384,7 +390,7 @@ final class VolumeMounter {
     // nbdfuse shows a single file by mounting over its directory, qemu by mounting over the file.
     for (var covered : List.of(fuseDirectory, disk(mount).toString())) {
       if (MountTable.read().at(covered).isPresent()) {
-        unmountFuse(mount.volume(), covered);
+        unmountFuse(mount.displayName(), covered);
       }
     }
     if (mount.fusePid() != null) {

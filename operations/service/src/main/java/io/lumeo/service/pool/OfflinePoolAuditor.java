@@ -73,7 +73,8 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
       var shortage = Agent.reserveOf(configuration.get()).shortage();
       var refusal = "the change was rejected because it cannot be audited: ";
       throw shortage.isPresent()
-          ? new StorageException.OutOfSpace(refusal + shortage.get() + "; free some space on that disk")
+          ? new StorageException.OutOfSpace(
+              refusal + shortage.get() + "; free some space on that disk")
           : new IOException(refusal + e.getMessage(), e);
     }
   }

@@ -9,6 +9,7 @@ import io.lumeo.pools.ThinPoolView;
 import io.lumeo.service.client.RemoteDriverMessages;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /// The details and exports of the pool that this process serves. Any other system is not found.
 /// Thread-safe.
@@ -34,6 +35,14 @@ public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
   public List<ExportView> exports(String system) throws IOException {
     systems.served(system);
     return volumes.exports();
+  }
+
+  /// Finds an export by any name that an NBD client can use, even if it is not listed.
+  ///
+  /// @throws IOException if the system is not the served pool, or the name is ambiguous
+  public Optional<ExportView> export(String system, String name) throws IOException {
+    var listed = exports(system).stream().filter(export -> export.name().equals(name)).findFirst();
+    return listed.isPresent() ? listed : volumes.export(name);
   }
 
   /// Returns the dm-thin status.

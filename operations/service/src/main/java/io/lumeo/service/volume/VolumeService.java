@@ -224,7 +224,8 @@ public record VolumeService(ServiceContext context) {
       return ChangeSet.of(new Change.GrowFileSystem(uuid));
     }
     long bytes = wanted.size().applyTo(volume.sizeBytes());
-    var later = volume.open() ? "; connected clients see the new size after reopening the volume" : "";
+    var later =
+        volume.open() ? "; connected clients see the new size after reopening the volume" : "";
     var summary =
         "volume '%s' resized to %s%s"
             .formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);

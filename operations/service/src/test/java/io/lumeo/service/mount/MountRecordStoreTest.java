@@ -149,4 +149,19 @@ class MountRecordStoreTest {
     assertThat(left.fusePid()).isNull();
     assertThat(left.fuseDirectory()).isEqualTo("/fuse");
   }
+
+  @Test
+  void snapshotsAreKnownByNameInsteadOfAlias() throws Exception {
+    assertThat(records.resolve("monday")).isEqualTo("monday");
+    var aliased = records.write(write("monday+5f3a9c0e").withSnapshot("b@monday"));
+    assertThat(aliased.displayName()).isEqualTo("b@monday");
+    assertThat(records.resolve("monday")).isEqualTo(aliased.volume());
+
+    var volume = write("monday");
+    assertThat(records.resolve("monday")).isEqualTo("monday");
+
+    assertThat(records.write(volume.withSnapshot("a@monday")).displayName()).isEqualTo("monday");
+    assertThatThrownBy(() -> records.resolve("monday"))
+        .hasMessage("monday is ambiguous; specify one of: a@monday, b@monday");
+  }
 }

@@ -349,7 +349,7 @@ public final class RemedyAdvisor {
       return List.of(
           Remedy.manual(
               ("Lumeo did not create %s; if it is no longer needed, remove it with the tool"
-                  + " that created it.")
+                      + " that created it.")
                   .formatted(inventory.nameOf(volume))));
     }
     var purge = new Change.Purge(volume.uuid());

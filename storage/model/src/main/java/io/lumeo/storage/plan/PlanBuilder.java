@@ -433,7 +433,9 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throws StorageSystemException {
     checkName(name, renamed);
     var advice =
-        VolumeTags.isInTrash(tags) ? "rename the existing one first, then restore" : "choose another name";
+        VolumeTags.isInTrash(tags)
+            ? "rename the existing one first, then restore"
+            : "choose another name";
     var other = findConflict(name, owner, renamed);
     var storedName = name;
     if (owner != null) {

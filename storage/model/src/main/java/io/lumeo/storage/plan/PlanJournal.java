@@ -62,7 +62,7 @@ public final class PlanJournal<S> {
     } catch (IOException e) {
       throw new CommandFailed(
           ("the journal in %s cannot be written, so nothing is changed: %s; free space on"
-              + " its file system or repair the disk")
+                  + " its file system or repair the disk")
               .formatted(dir, e.getMessage()),
           e);
     }

@@ -85,7 +85,9 @@ public final class DrainCoordinator {
         return ClusterException.failure(
             Code.BUSY,
             "an extent that was being written has lost all its replicas",
-            RemedyAction.EXPLAIN_SALVAGE.of().withInstruction("bring a replica back online, or see: {command}"));
+            RemedyAction.EXPLAIN_SALVAGE
+                .of()
+                .withInstruction("bring a replica back online, or see: {command}"));
       }
       if (extent.phase() != ExtentMetadata.Phase.CLOSED
           && extent.current().stream()

@@ -216,7 +216,7 @@ public final class ExtentOpener {
   private CompletableFuture<ExtentSlot> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
     var message =
         ("extent %d needs %d of its replicas on %s; writes wait until those datanodes are"
-            + " back or replaced")
+                + " back or replaced")
             .formatted(extent.pid(), minReplicas(key), String.join(", ", extent.located()));
     return term.sleep(term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> ClusterException.failure(Code.BUSY, message));

@@ -27,7 +27,7 @@ public record EnrollmentService(LeaderTerm term) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
           ("master %s is still a member; remove it from the cluster, which also revokes its"
-              + " certificate")
+                  + " certificate")
               .formatted(peer.id()));
     }
     return term.commit(new MetadataCommand.RevokePeer(peer)).thenApply(_ -> list(-1));

@@ -65,7 +65,7 @@ public final class MembershipManager {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
               ("master %s already exists at %s; choose another name and address, or remove"
-                  + " the existing master first")
+                      + " the existing master first")
                   .formatted(member.node(), member.address()));
         }
       }

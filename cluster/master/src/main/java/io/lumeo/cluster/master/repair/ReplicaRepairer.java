@@ -281,7 +281,7 @@ public final class ReplicaRepairer {
             return ClusterException.failure(
                 Code.DAMAGED,
                 ("the replica on %s is damaged, and no reachable replica has the affected"
-                    + " blocks; bring a replica back online, or restore from a backup")
+                        + " blocks; bring a replica back online, or restore from a backup")
                     .formatted(node));
           }
           boolean fragment = term.state().stripes().ofFragment(extent.pid()).isPresent();

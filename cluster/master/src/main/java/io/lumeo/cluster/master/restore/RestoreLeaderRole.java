@@ -173,7 +173,7 @@ public final class RestoreLeaderRole implements LeaderRole {
     if (backup == null) {
       return List.of(
           ("master %s is the leader but has no backup; unpack the backup on that master"
-              + " too, and restart it")
+                  + " too, and restart it")
               .formatted(term.log().status().self()));
     }
     var reasons = new ArrayList<>(duplicateDetector.problems().map(Problem::message).toList());

@@ -118,7 +118,7 @@ public final class ReplicaCommandHandler {
       throw new ClusterException(
           Code.REFUSED,
           ("%s holds the only current replica of extent %d; decommission the datanode"
-              + " first, or delete the volume")
+                  + " first, or delete the volume")
               .formatted(node.id(), extent.pid));
     }
     requireQuiescent(extent);

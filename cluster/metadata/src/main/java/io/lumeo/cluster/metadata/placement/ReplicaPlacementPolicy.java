@@ -204,11 +204,11 @@ public final class ReplicaPlacementPolicy {
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case THICK ->
               ("no space to reserve all of %s outside the %d%% reserve; use a thin volume,"
-                  + " or add a disk or a datanode")
+                      + " or add a disk or a datanode")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case PINNED ->
               ("no space to pin all of %s in the performance tier; use a thin volume, or"
-                  + " add a fast disk")
+                      + " add a fast disk")
                   .formatted(volume);
         });
   }

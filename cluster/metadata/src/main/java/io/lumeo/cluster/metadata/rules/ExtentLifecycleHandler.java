@@ -34,7 +34,9 @@ final class ExtentLifecycleHandler {
       throw new ClusterException(
           Code.DAMAGED,
           "%s of %s has lost all its replicas".formatted(inSlot, row),
-          RemedyAction.EXPLAIN_SALVAGE.of().withInstruction("bring a replica back online, or see: {command}"));
+          RemedyAction.EXPLAIN_SALVAGE
+              .of()
+              .withInstruction("bring a replica back online, or see: {command}"));
     }
     if (inSlot.phase == ExtentMetadata.Phase.RECOVERING) {
       throw new ClusterException(

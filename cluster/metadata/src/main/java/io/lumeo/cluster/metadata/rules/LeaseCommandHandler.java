@@ -68,7 +68,8 @@ public final class LeaseCommandHandler {
     var holder = tables.leases.get(uuid);
     if (holder == null || holder.lease().epoch() != epoch) {
       throw new ClusterException(
-          Code.LEASE_LOST, "lease " + epoch + " of volume " + uuid + " has ended; attach the volume again");
+          Code.LEASE_LOST,
+          "lease " + epoch + " of volume " + uuid + " has ended; attach the volume again");
     }
     return tables.volume(uuid);
   }

@@ -133,7 +133,7 @@ public final class VolumeChangeHandler {
       throw new ClusterException(
           Code.REFUSED,
           ("volumes and snapshots would have %d extents, but the masters support at most"
-              + " %d; use a smaller size or delete some volumes or snapshots")
+                  + " %d; use a smaller size or delete some volumes or snapshots")
               .formatted(after, limit));
     }
   }
@@ -255,7 +255,7 @@ public final class VolumeChangeHandler {
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
           ("cannot roll back %s to %s: not a snapshot of this volume or a related volume;"
-              + " clone it instead")
+                  + " clone it instead")
               .formatted(row, source));
     }
     if (validationMode == ValidationMode.ALL) {
