@@ -169,7 +169,7 @@ class BadPoolTest {
   }
 
   @Test
-  void aSecondOpenerIsToldOfTheFirst() throws IOException {
+  void secondOpenReportsCurrentHolder() throws IOException {
     try (var _ = ThinVolumeManager.open(PoolFiles.in(directory), null)) {
       var before = onDisk(directory);
       assertRefused(
@@ -183,7 +183,7 @@ class BadPoolTest {
   }
 
   @Test
-  void wrongBlockSizesMakeNoPool(@TempDir Path other) {
+  void invalidBlockSizesCreateNoPool(@TempDir Path other) {
     var there = new CommandLineFixture(other);
     for (var size : new String[] {"32K", "96K", "65537", "2G", "0"}) {
       assertRefused(
@@ -193,7 +193,7 @@ class BadPoolTest {
   }
 
   @Test
-  void tooSmallMakesNoPool(@TempDir Path other) {
+  void tooSmallSizeCreatesNoPool(@TempDir Path other) {
     var there = new CommandLineFixture(other);
     assertRefused(2, "is smaller than one block", there.run("pool", "create", "--data-size", "1K"));
     assertRefused(

@@ -25,7 +25,7 @@ class ByteSizeTest {
     "2PiB, 2251799813685248",
     "7E, 8070450532247928832"
   })
-  void sizesAreReadAsPeopleWriteThem(String text, long bytes) {
+  void parsesHumanReadableSizes(String text, long bytes) {
     assertThat(ByteSize.parse(text).bytes()).isEqualTo(bytes);
   }
 
@@ -68,7 +68,7 @@ class ByteSizeTest {
     "109951162777600, 100 TiB",
     "9223372036854775807, 7.99 EiB"
   })
-  void peopleReadRoundNumbersThatAreNeverTooLarge(long bytes, String text) {
+  void formattedSizesAreRoundedDown(long bytes, String text) {
     assertThat(ByteSize.format(bytes)).isEqualTo(text);
   }
 

@@ -148,7 +148,7 @@ class CommandsTest {
   }
 
   @Test
-  void aRollbackKeepsWhatTheVolumeHeldUnlessToldNotTo() throws Exception {
+  void rollbackKeepsPreviousContentByDefault() throws Exception {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "monday");
     fill("v", 2);
@@ -169,7 +169,7 @@ class CommandsTest {
   }
 
   @Test
-  void aBackupIsToldWhatItHasToRead() throws Exception {
+  void listsRangesToReadForBackup() throws Exception {
     ok("volume", "create", "v", "1M");
     ok("snapshot", "create", "v", "empty");
     fill("v", 2);
@@ -244,7 +244,7 @@ class CommandsTest {
   }
 
   @Test
-  void whatIsSetIsSaidInTheWordsOfTheOptions() {
+  void settingsAreReportedByOptionName() {
     assertThat(
             ok(
                     "pool",
@@ -290,7 +290,7 @@ class CommandsTest {
   }
 
   @Test
-  void whereAPoolLiesIsSaidInFull() {
+  void printsFullPoolPath() {
     var here = Path.of("").toAbsolutePath().relativize(directory.toAbsolutePath());
 
     assertThat(new CommandLineFixture(here).run("pool", "show", "-o", "json").out())
@@ -299,7 +299,7 @@ class CommandsTest {
   }
 
   @Test
-  void whoMayNotUseTheFilesIsToldWhoseTheyAre() throws Exception {
+  void permissionErrorNamesFileOwner() throws Exception {
     var file = directory.resolve("pool.meta");
     for (var denial :
         List.of(
@@ -319,14 +319,14 @@ class CommandsTest {
   }
 
   @Test
-  void metadataBeyondWhatTheFormatCanAddressIsRefused() {
+  void metadataBeyondFormatLimitIsRejected() {
     fails(4, "the format limit is 15.8", lumeo.run("pool", "extend", "--meta-size", "20G", "-n"));
     assertThat(would("pool", "extend", "--meta-size", "32M", "-n").out())
         .isEqualTo("would extend the pool's metadata to 32 MiB\n");
   }
 
   @Test
-  void whatIsDeletedGoesToTheTrashAndSaysHowToGoOn() throws IOException {
+  void deleteMovesToTrashAndPrintsNextSteps() throws IOException {
     ok("volume", "create", "v", "1G");
     fill("v", 2);
     var hints = ok("volume", "rm", "v").out().lines().toList();
@@ -351,7 +351,7 @@ class CommandsTest {
   }
 
   @Test
-  void theWholeTrashIsPurgedAfterOneQuestion() throws IOException {
+  void purgingAllTrashPromptsOnce() throws IOException {
     assertThat(ok("trash", "purge", "--all").out()).startsWith("nothing to do");
     ok("volume", "create", "v", "1G");
     assertThat(ok("snapshot", "create", "v").out()).matches("snapshot 'v-\\d{8}T\\d{6}Z' taken\n");
@@ -365,7 +365,7 @@ class CommandsTest {
   }
 
   @Test
-  void aVolumeIsMadeSmallerBySoMuchAfterTwoDashes() {
+  void negativeSizeAfterDoubleDashShrinksVolume() {
     ok("volume", "create", "v", "2G");
     String[] words = {
       "volume", "resize", "v", "--dir", directory.toString(), "--yes", "--", "-512M"
@@ -375,7 +375,7 @@ class CommandsTest {
   }
 
   @Test
-  void thereAreNoTwoBlankLinesInAnyHelp() {
+  void helpHasNoConsecutiveBlankLines() {
     for (var words : List.of("--help", "pool --help", "pool set --help", "clone --help")) {
       assertThat(CommandLineFixture.run(null, words.split(" ")).out())
           .as(words)
@@ -407,7 +407,7 @@ class CommandsTest {
   }
 
   @Test
-  void aDryRunSaysWhatItWouldDoAndChangesNothing() throws Exception {
+  void dryRunPrintsPlanAndChangesNothing() throws Exception {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "s");
     var before = bytesOnDisk();
@@ -476,7 +476,7 @@ class CommandsTest {
   }
 
   @Test
-  void aDryRunOfANewPoolFindsWhatIsInTheWay(@TempDir Path scratch) throws Exception {
+  void poolCreationDryRunDetectsConflicts(@TempDir Path scratch) throws Exception {
     var empty = new CommandLineFixture(scratch.resolve("new"));
     assertThat(empty.run("pool", "create", "--data-size", "64M", "-n").out())
         .isEqualTo(
@@ -648,7 +648,7 @@ class CommandsTest {
   }
 
   @Test
-  void whoAsksForHelpInAnyWayGetsIt() {
+  void everyFormOfHelpRequestPrintsHelp() {
     var help = bare("volume", "create", "--help");
     assertThat(help.out()).startsWith("Usage: lumeo volume create ");
     assertThat(bare("help", "volume", "create")).isEqualTo(help);
@@ -667,7 +667,7 @@ class CommandsTest {
   }
 
   @Test
-  void whatIsRenamedIsTheSameUnderAnotherName() {
+  void renameChangesOnlyTheName() {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "s");
 
@@ -688,7 +688,7 @@ class CommandsTest {
   }
 
   @Test
-  void whereThereIsNoPoolThatIsSaid(@TempDir Path empty) {
+  void missingPoolIsReported(@TempDir Path empty) {
     fails(3, "no pool found in " + empty, new CommandLineFixture(empty).run("volume", "list"));
     assertThat(empty).isEmptyDirectory();
   }
@@ -726,7 +726,7 @@ class CommandsTest {
   }
 
   @Test
-  void aMessageThatDeletesAsksHoweverItIsQuoted() {
+  void deleteMessagePromptsRegardlessOfQuoting() {
     ok("pool", "message", "create_thin 77");
     assertThat(lumeo.run("pool", "message", "delete 77").exitCode()).isNotZero();
     ok("volume", "show", "thin-77");
@@ -790,7 +790,7 @@ class CommandsTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsNothingToDo() {
+  void alreadyAppliedChangeIsNoOp() {
     ok("volume", "create", "v", "1G");
     ok("pool", "set", "--low-water", "1M", "--discard", "ignore");
     for (var line :
@@ -827,7 +827,7 @@ class CommandsTest {
 
   /// Uses a third-party parser.
   @Test
-  void yamlSaysWhatJsonSays() throws IOException {
+  void yamlOutputMatchesJson() throws IOException {
     ok("volume", "create", "v", "1G", "--tag", "no");
     ok("snapshot", "create", "v", "s");
     for (var command :

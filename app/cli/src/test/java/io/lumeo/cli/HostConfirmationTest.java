@@ -116,7 +116,7 @@ class HostConfirmationTest {
   }
 
   @Test
-  void whatIsKnownNowIsNotReplacedUnasked() throws IOException {
+  void replacingCurrentStateRequiresConfirmation() throws IOException {
     var archive = directory.resolve("state.zip");
     lumeo.ok("state backup " + archive);
     write("second");
@@ -124,7 +124,7 @@ class HostConfirmationTest {
   }
 
   @Test
-  void groupMetadataAreNotPutBackUnasked() throws IOException {
+  void volumeGroupMetadataRestoreRequiresConfirmation() throws IOException {
     var plain = new SimulatedHost();
     plain.thick("data", 50);
     plain.withBackup(directory.resolve("state/vgcfg/b.vg").toString());
@@ -135,7 +135,7 @@ class HostConfirmationTest {
   }
 
   @Test
-  void aPlanIsNotTakenBackUnasked() throws IOException {
+  void planRollbackRequiresConfirmation() throws IOException {
     host.beforeEachChange(arguments -> {
       if (arguments.toString().contains("old, lumeo-trash-")) {
         throw new SimulatedHost.SimulatedCrash();
@@ -167,7 +167,7 @@ class HostConfirmationTest {
 
   /// Validation precedes the prompt, and the simulated pool is active.
   @Test
-  void aPoolInUseIsNotRepairedHoweverItIsAsked() {
+  void poolInUseIsNeverRepaired() {
     var before = host.shape();
 
     lumeo.fails(4, "is active", "lvm pool repair vg/pool");

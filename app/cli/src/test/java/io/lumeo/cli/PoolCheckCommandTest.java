@@ -34,7 +34,7 @@ class PoolCheckCommandTest {
   private MetadataFileCorruptor metadata;
 
   @BeforeEach
-  void makeAPoolWithSomethingInIt() throws IOException {
+  void createPoolWithData() throws IOException {
     lumeo = new CommandLineFixture(directory);
     metadata = new MetadataFileCorruptor(directory.resolve("pool.meta"));
     ok("pool", "create", "--data-size", "64M");
@@ -123,7 +123,7 @@ class PoolCheckCommandTest {
   }
 
   @Test
-  void aRepairShowsWhatIsLostAndAsksFirst() throws IOException {
+  void repairShowsDataLossAndPromptsFirst() throws IOException {
     assertThat(ok("pool", "repair")).isEqualTo("nothing to do: the metadata is clean\n");
     metadata.damageFirstLeaf();
     var before = Files.readAllBytes(metadata.path());
@@ -148,7 +148,7 @@ class PoolCheckCommandTest {
   }
 
   @Test
-  void aRepairIsRecordedOrNotMade() throws IOException {
+  void repairRunsOnlyIfAudited() throws IOException {
     metadata.damageFirstLeaf();
     String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
     PoolConfiguration.prepare(directory);
@@ -162,7 +162,7 @@ class PoolCheckCommandTest {
   }
 
   @Test
-  void aRepairIntoAnotherFileListsTheCandidatesAndAsksNothing() throws IOException {
+  void repairToAnotherFileListsCandidatesWithoutPrompt() throws IOException {
     metadata.damage(0);
     var other = directory.resolve("other").toString();
 
@@ -178,7 +178,7 @@ class PoolCheckCommandTest {
   }
 
   @Test
-  void aRootThatNothingProvesIsNotCalledLossless() throws IOException {
+  void unverifiedRootIsNotReportedAsLossless() throws IOException {
     var catalog = PoolFiles.in(directory).catalog();
     byte[] crashed;
     try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
@@ -233,7 +233,7 @@ class PoolCheckCommandTest {
   }
 
   @Test
-  void whatOnlyBeginsBlankIsNotOverwrittenUnasked() throws IOException {
+  void overwritingDataWithBlankStartRequiresConfirmation() throws IOException {
     var content = new byte[1 << 20];
     content[64 << 10] = 1;
     var other = Files.write(directory.resolve("other"), content);

@@ -103,7 +103,7 @@ class PoolConfirmationTest {
   private CommandTree commands;
 
   @BeforeEach
-  void makeAPoolThatHasSomethingToLose() throws IOException {
+  void createPoolWithData() throws IOException {
     directory = scratch.resolve("pool");
     lumeo = new CommandLineFixture(directory);
     commands = new CommandTree(scratch);
@@ -161,7 +161,7 @@ class PoolConfirmationTest {
   }
 
   @Test
-  void whatChangesAPoolCanBeTriedDry() {
+  void poolChangesSupportDryRun() {
     var changing = new TreeSet<>(commands.ofPools("--dir"));
     changing.removeAll(READING);
     assertThat(changing).isEqualTo(DRY.keySet());

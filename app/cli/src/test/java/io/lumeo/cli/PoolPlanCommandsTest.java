@@ -87,7 +87,7 @@ class PoolPlanCommandsTest {
   }
 
   @Test
-  void whatIsMadeIsMadeByTheCommandAndGoneByItsUndo() throws Exception {
+  void commandCreatesAndUndoDeletes() throws Exception {
     var changes =
         List.of(
             new Change.CreateVolume(pool(), "new", 3 * MIB, tags("b", "lumeo.policy=p")),
@@ -104,7 +104,7 @@ class PoolPlanCommandsTest {
   }
 
   @Test
-  void whatGrowsGrowsByTheCommand() throws Exception {
+  void commandPerformsExtension() throws Exception {
     var changes =
         List.of(
             new Change.ExtendVolume(uuid("v"), 2 * MIB, FileSystemResize.LEAVE),
@@ -117,7 +117,7 @@ class PoolPlanCommandsTest {
   }
 
   @Test
-  void whatIsSetIsSetByTheCommandAndAsBeforeByItsUndo() throws Exception {
+  void commandAppliesSettingAndUndoRevertsIt() throws Exception {
     var changes =
         List.of(
             new Change.SetDiscards(pool(), "nopassdown"),
@@ -132,14 +132,14 @@ class PoolPlanCommandsTest {
   }
 
   @Test
-  void aVolumeIsRolledBackAndItsSnapshotUsedUpByTheCommands() throws Exception {
+  void commandsRollBackVolumeAndConsumeSnapshot() throws Exception {
     type(plan(new Change.RollBack(uuid("v"), uuid("s"), false, "before")));
     assertThat(has("s")).isFalse();
     assertThat(has("before")).isTrue();
   }
 
   @Test
-  void zeroesAreGivenBackByTheCommand() throws Exception {
+  void commandReclaimsZeroBlocks() throws Exception {
     type(plan(new Change.Trim(uuid("v"))));
     assertThat(used(system.inventory())).isZero();
   }
@@ -199,7 +199,7 @@ class PoolPlanCommandsTest {
   }
 
   @Test
-  void whatIsPurgedIsPurgedByTheCommand() throws Exception {
+  void commandPerformsPurge() throws Exception {
     system.apply(
         system.plan(new Change.Trash(uuid("s"), Duration.ZERO)),
         io.lumeo.common.ProgressMonitor.none());

@@ -49,7 +49,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void whatIsNotKnownYetIsNothingAndWhatIsTooMuchIsAll() {
+  void unknownProgressIsZeroAndExcessIsClamped() {
     try (var bar = bar(true)) {
       bar.report("checking", 0, 0);
       bar.report("checking", 7, 5);
@@ -58,7 +58,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void whoInterruptsTheWorkIsObeyed() {
+  void interruptStopsTheWork() {
     try (var bar = bar(false)) {
       Thread.currentThread().interrupt();
       bar.report("checking", 1, 2);

@@ -30,7 +30,7 @@ class ResultPrinterTest {
   }
 
   @Test
-  void noFailureIsToldThatATerminalWouldObey(@TempDir Path directory) {
+  void errorsContainNoTerminalControlCharacters(@TempDir Path directory) {
     var strange = directory.resolve("x" + CLEAR);
     var outcome =
         CommandLineFixture.run(null, new String[] {"pool", "list", "--dir", "" + strange});
@@ -46,7 +46,7 @@ class ResultPrinterTest {
 
   @ParameterizedTest
   @EnumSource(OutputFormat.class)
-  void noFormatPrintsWhatATerminalWouldObey(OutputFormat format) {
+  void noFormatPrintsTerminalControlCharacters(OutputFormat format) {
     assertThat(printed(format, HOSTILE)).doesNotContainPattern("[\\p{Cc}\\p{Cf}\\p{Zl}&&[^\n]]");
   }
 
@@ -59,7 +59,7 @@ class ResultPrinterTest {
   }
 
   @Test
-  void aTableIsAsWideAsWhatItShowsAndARepeatedCellIsAsHarmlessAsTheFirst() {
+  void tableWidthFitsDisplayedTextAndRepeatedCellsAreSanitized() {
     var text = new StringWriter();
     var at = Instant.parse("2026-01-02T03:04:00Z");
     new ResultPrinter(new PrintWriter(text), OutputFormat.TABLE)
@@ -81,7 +81,7 @@ class ResultPrinterTest {
   }
 
   @Test
-  void programsReadFromJsonWhatWasThere() throws IOException {
+  void jsonPreservesOriginalValues() throws IOException {
     var text = new StringWriter();
     new ResultPrinter(new PrintWriter(text), OutputFormat.JSON)
         .show(new Attempt(HOSTILE, List.of()));

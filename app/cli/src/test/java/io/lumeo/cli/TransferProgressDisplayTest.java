@@ -38,7 +38,7 @@ class TransferProgressDisplayTest {
   }
 
   @Test
-  void itSaysHowFastItGoesAndForHowLong() {
+  void showsRateAndRemainingTime() {
     line.report("copy", 100 * MIB, 1000 * MIB);
     assertThat(shown()).isEqualTo("copy: 100 MiB of 1000 MiB (10 %)");
     pass(Duration.ofMillis(10));

@@ -143,7 +143,7 @@ class UnresponsiveServerTest {
   /// The client sends two health requests: one for discovery and one after the server stops
   /// responding.
   @Test
-  void oneThatIsSilentAndThenTellsNoHealthDoesNotAnswer() throws Exception {
+  void silentServerWithoutHealthResponseIsUnresponsive() throws Exception {
     try (var listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       describe(listening.getLocalPort());
       var told =
@@ -203,7 +203,7 @@ class UnresponsiveServerTest {
   /// No server authenticates as the writer of the file, so the pool is opened directly. The pool
   /// lock prevents concurrent access.
   @Test
-  void oneThatDoesNotSayWhoItIsIsNotThere() throws Exception {
+  void unidentifiedServerIsTreatedAsAbsent() throws Exception {
     try (var listening = listen()) {
       describe(listening.getLocalPort());
     }

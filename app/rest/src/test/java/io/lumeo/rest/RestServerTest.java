@@ -251,7 +251,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void theServerAppliesOnlyWhatItHasPlannedItself() throws Exception {
+  void serverAppliesOnlyItsOwnPlans() throws Exception {
     var plan = remote.plan(volume("v"));
     var forged =
         new Plan(
@@ -386,7 +386,7 @@ class RestServerTest extends RestServerTestBase {
   }
 
   @Test
-  void withoutTheTokenThereIsOnlyHealth() throws Exception {
+  void onlyHealthIsAccessibleWithoutToken() throws Exception {
     assertThat(send(request("GET", "/health", "")).statusCode()).isEqualTo(200);
     for (var path : List.of("/metrics", "/api/v1/systems/local/volumes", "/api/v1/nothing")) {
       assertProblem(send(request("GET", path, "")), 401, "Authorization: Bearer");

@@ -84,7 +84,7 @@ class AgentIT {
       """;
 
   @Test
-  void itTellsSystemdWhenItIsReadyAndThatItIsWell() throws Exception {
+  void notifiesSystemdOfReadinessAndLiveness() throws Exception {
     var socket = directory.resolve("notify");
     var listener =
         new ProcessBuilder("python3", "-c", LISTENER, socket.toString())

@@ -154,7 +154,7 @@ class AuthorizationMatrixTest {
 
   /// Checks the whole table and lists all mismatches.
   @Test
-  void everybodyIsAnsweredWhatTheTableSays() throws Exception {
+  void responsesMatchAuthorizationMatrix() throws Exception {
     var visitors = visitors();
     var wrong = new ArrayList<String>();
     for (var operation : loggingOutLast()) {
@@ -277,7 +277,7 @@ class AuthorizationMatrixTest {
 
   /// DNS rebinding: a request with a foreign host name is rejected regardless of its credentials.
   @Test
-  void whoWasLedHereByAnotherNameLearnsNothing() throws Exception {
+  void requestForForeignHostNameRevealsNothing() throws Exception {
     for (var operation : document.operations()) {
       var answer =
           server.send(

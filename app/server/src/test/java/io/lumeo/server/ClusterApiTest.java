@@ -102,7 +102,7 @@ class ClusterApiTest {
   }
 
   @Test
-  void aVolumeIsMadeWithTheOptionsThatItsPoolDeclaresAndIsExplained() throws Exception {
+  void volumeIsCreatedWithPoolDeclaredOptionsAndExplained() throws Exception {
     assertThat(ask("GET", "/pools", "", "")).contains("\"nodes\"", "\"name\":\"replicas\"");
     var body =
         "{\"name\": \"db\", \"sizeBytes\": 1048576, \"options\": {\"replicas\": 2, \"thick\": true}}";
@@ -252,7 +252,7 @@ class ClusterApiTest {
   }
 
   @Test
-  void theOnlyReplicaThatRotsAndThenLosesItsDiskIsTold() throws Exception {
+  void corruptionAndDiskLossOfOnlyReplicaAreReported() throws Exception {
     cluster.lumeo("volume create single 1M -O replicas=1,prefer-local=datanode-3");
     cluster.write("single", 0, 0x5a);
     restart("datanode-3"); // moves the data from the log to its final location
@@ -281,7 +281,7 @@ class ClusterApiTest {
   }
 
   @Test
-  void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path directory) throws Exception {
+  void diskOpenFailureAtStartupIsReported(@TempDir Path directory) throws Exception {
     var node = cluster.nodes().layout().node("datanode-1");
     var role = (NodeConfiguration.DatanodeConfig) node.role();
     var clean = role.disks().getFirst();
@@ -306,7 +306,7 @@ class ClusterApiTest {
   }
 
   @Test
-  void theForecastAndTheReportTellOfTheCluster() throws Exception {
+  void forecastAndReportCoverCluster() throws Exception {
     cluster.lumeo("volume create ledger 1G -O replicas=3,thick");
     cluster.administration().scan();
 

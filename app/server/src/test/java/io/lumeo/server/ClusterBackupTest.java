@@ -51,7 +51,7 @@ class ClusterBackupTest {
   Path directory;
 
   @Test
-  void mastersFromYesterdayKeepWhatWasWrittenSince() throws Exception {
+  void mastersRestoredFromOldBackupKeepLaterWrites() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.write("db", 0, 1);
@@ -263,7 +263,7 @@ class ClusterBackupTest {
   }
 
   @Test
-  void aDiskPutBackFromTheMiddleOfAGenerationIsFilledAgainAndNotServed() throws Exception {
+  void diskRestoredFromMidGenerationIsResyncedAndNotServed() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1M -O replicas=2");
       var disk = cluster.nodes().layout().node("datanode-1").dataDirectory().resolve("disk-1");
@@ -296,7 +296,7 @@ class ClusterBackupTest {
 
   @Test
   @Nightly
-  void aWholeMachineThatIsPutBackIsFilledAgainAndNotServed() throws Exception {
+  void restoredMachineIsResyncedAndNotServed() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1M -O replicas=2");
       var node = cluster.nodes().layout().node("datanode-1");

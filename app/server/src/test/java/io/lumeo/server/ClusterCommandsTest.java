@@ -62,7 +62,7 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void theStatusShowsEveryNodeToPeopleAndToPrograms() throws Exception {
+  void statusShowsEveryNodeInTextAndJson() throws Exception {
     await()
         .untilAsserted(() ->
             assertThat(cluster.lumeo("cluster status"))
@@ -80,7 +80,7 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void whatIsNotThereOrNoDatanodeIsNamed() {
+  void unknownNodeOrNonDatanodeIsReported() {
     assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster remove master-9 --yes"))
         .contains("known nodes: master-1");
     assertThat(cluster.refused(ExitCode.USAGE, "cluster maintenance gateway-1"))
@@ -113,7 +113,7 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void aDecommissionSaysWhyItWaitsCanBeStoppedAndEndsInARemoval() throws Exception {
+  void decommissionReportsWaitReasonIsCancelableAndEndsInRemoval() throws Exception {
     cluster.lumeo("volume create db 1G -O prefer-local=datanode-4");
     cluster.write("db", 0, 1);
     var holders =
@@ -212,7 +212,7 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void aVolumeIsSalvagedWithoutItsLostExtentAfterAsking() throws Exception {
+  void volumeIsSalvagedWithoutLostExtentAfterConfirmation() throws Exception {
     cluster.lumeo("volume create frail 256M -O replicas=1,prefer-local=datanode-4");
     cluster.write("frail", 0, 1);
     assertThat(cluster.lumeo("cluster salvage frail")).contains("nothing was changed");

@@ -69,7 +69,7 @@ class ClusterFileCommandsTest {
   }
 
   @Test
-  void aFileComesBackAsItWentAndFromTheTrash() throws Exception {
+  void fileRoundTripsAndIsRestoredFromTrash() throws Exception {
     var id = cluster.lumeo("client upload DIR/one docs/ --meta owner=ann").strip();
 
     assertThat(cluster.lumeo("client list")).containsPattern("directory .* docs/\n");
@@ -87,7 +87,7 @@ class ClusterFileCommandsTest {
   }
 
   @Test
-  void whatLosesSomethingAsks() throws Exception {
+  void destructiveCommandsPrompt() throws Exception {
     cluster.lumeo("client rule asks/ --keep-versions 1h");
     var first = cluster.lumeo("client upload DIR/one asks/f").strip();
     cluster.lumeo("client upload DIR/two asks/f");
@@ -127,7 +127,7 @@ class ClusterFileCommandsTest {
   }
 
   @Test
-  void aDirectoryIsDeletedAndRestoredWholeAndNothingBesideIt() {
+  void directoryIsDeletedAndRestoredWithoutAffectingSiblings() {
     for (var path : List.of("tree/a", "tree/deep/b", "tree/scratch/c", "tree-2/d")) {
       cluster.lumeo("client upload DIR/one " + path);
     }
@@ -192,7 +192,7 @@ class ClusterFileCommandsTest {
   }
 
   @Test
-  void damageIsToldAlsoIfItCannotBeRepaired() {
+  void unrepairableDamageIsAlsoReported() {
     cluster.lumeo("client upload DIR/two wrong/f");
     beyondRepair = true;
     try {
@@ -206,7 +206,7 @@ class ClusterFileCommandsTest {
   }
 
   @Test
-  void whoChoosesACodeIsToldWhatTheClusterLacksForIt() {
+  void choosingErasureCodeReportsUnmetRequirements() {
     assertThat(cluster.lumeo("client rule coded/ --erasure-coding 6+3"))
         .contains("6+3 needs 9 machines, but the cluster has 2");
     assertThat(cluster.lumeo("client rule coded/ --remove")).doesNotContain("machines");

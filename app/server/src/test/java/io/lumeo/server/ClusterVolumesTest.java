@@ -85,7 +85,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void mountAndExtentsResolveTheWholeAddress() {
+  void mountAndExtentsResolveFullAddress() {
     cluster.lumeo("volume create db 8M");
     cluster.lumeo("volume create web 8M");
     cluster.lumeo("snapshot create db@monday");
@@ -159,7 +159,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedInOneLineBeforeAnythingIsDone() {
+  void invalidRequestIsRejectedUpFrontInOneLine() {
     cluster.lumeo("volume create db 1G");
 
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O copies=2"))
@@ -178,7 +178,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void aVolumeIsSnapshottedClonedRolledBackRenamedAndComesBackFromTheTrash() throws Exception {
+  void volumeIsSnapshottedClonedRolledBackRenamedAndRestoredFromTrash() throws Exception {
     cluster.lumeo("volume create db 1G --tag prod");
     cluster.write("db", 0, 1);
     cluster.lumeo("snapshot create db@monday");
@@ -230,7 +230,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void aVolumeInUseIsNotDeletedButItsSnapshotHasWhatWasWritten() throws Exception {
+  void volumeInUseIsNotDeletedButItsSnapshotHasWrittenData() throws Exception {
     cluster.lumeo("volume create db 1G");
     try (var device = cluster.connect("db")) {
       device.write(0, MemorySegment.ofArray(new byte[] {5}));
@@ -266,7 +266,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void whatIsExplainedIsWhatThenHappens() throws Exception {
+  void explanationMatchesOutcome() throws Exception {
     cluster.lumeo("volume create db 512M -O thick");
     cluster.write("db", 0, 1);
     cluster.lumeo("snapshot create db@monday");
@@ -324,7 +324,7 @@ class ClusterVolumesTest {
   }
 
   @Test
-  void snapshotsAreCopiedToAPoolAndBackByWhatHasChanged() throws Exception {
+  void snapshotsAreCopiedIncrementallyToPoolAndBack() throws Exception {
     cluster.lumeo("volume create db 1G");
     cluster.write("db", 0, 1);
     cluster.lumeo("snapshot create db@monday");

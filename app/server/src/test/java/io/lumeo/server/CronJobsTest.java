@@ -26,7 +26,7 @@ class CronJobsTest {
     "0 2 * * *, etc/lumeofs/datanode-1.json, datanode-verify, --checksum",
     "0 8 * * *, var/log/lumeofs/master-1.log, daily_check.sh, ''"
   })
-  void aCheckRunsWhereANodeIsAndSpeaksOnlyOfWhatItFinds(
+  void checkRunsOnNodeHostsAndPrintsOnlyProblems(
       String schedule, String sign, String program, String arguments) throws IOException {
     var call = program + " " + arguments + "\n";
     standIn(program, 1);
@@ -42,7 +42,7 @@ class CronJobsTest {
   }
 
   @Test
-  void backupsAndTheDrillBeginWhenTheirDirectoryIsThere() throws IOException {
+  void backupsAndDrillStartOnceTheirDirectoryExists() throws IOException {
     var schedules = List.of("0 2 * * *", "0 3 * * 0", "0 12 1 1,4,7,10 *");
     for (var program : List.of("backup_metadata.sh", "backup_data.sh", "lumeo")) {
       standIn(program, 0);

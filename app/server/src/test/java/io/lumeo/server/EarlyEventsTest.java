@@ -17,7 +17,7 @@ class EarlyEventsTest {
   @TempDir Path directory;
 
   @Test
-  void whatChangesBeforeTheAgentLooksIsToldAsWell() throws Exception {
+  void changesBeforeFirstAgentPollAreReported() throws Exception {
     var own = new PoolDirectoryConfig(directory);
     own.read();
     try (var server =

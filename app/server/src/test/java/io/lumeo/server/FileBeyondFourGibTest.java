@@ -26,7 +26,7 @@ class FileBeyondFourGibTest {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
-  void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
+  void rangesAcrossTwoAndFourGibAndAtEndMatchUpload() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin)) {

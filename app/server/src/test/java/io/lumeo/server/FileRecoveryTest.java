@@ -43,7 +43,7 @@ class FileRecoveryTest {
   @TempDir Path directory;
 
   @Test
-  void whatWasUploadedOrMovedSinceComesBackAndNothingThatAFileClaims() throws Exception {
+  void recoversLaterUploadsAndMovesButNothingClaimedByAFile() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.lumeo("client rule single/ --replicas 1");

@@ -203,7 +203,7 @@ class FullStateDiskIT {
   }
 
   @Test
-  void upAndServeSayWhatIsMissingAndWhere() throws IOException {
+  void upAndServeReportMissingSpaceAndLocation() throws IOException {
     try (var disk = SmallTmpfs.mount(directory.resolve("disk"), 1)) {
       lumeo("pool create --dir DIR/pool --data-size 8M --meta-size 1M");
       disk.fill();

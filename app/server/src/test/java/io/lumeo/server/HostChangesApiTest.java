@@ -137,7 +137,7 @@ class HostChangesApiTest {
   // --- a host's volumes
 
   @Test
-  void volumesAndSnapshotsOfAHostAreMadeChangedAndRemoved() throws Exception {
+  void hostVolumesAndSnapshotsAreCreatedChangedAndRemoved() throws Exception {
     var made =
         rehearsedAndDone(
             "POST",
@@ -177,7 +177,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void aVolumeIsMadeEncryptedLockedAndUnlocked() throws Exception {
+  void encryptedVolumeIsCreatedLockedAndUnlocked() throws Exception {
     rehearsedAndDone(
         "POST",
         HOST + "/volumes",
@@ -192,7 +192,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void whatIsRemovedComesBackAndIsGoneOnlyAfterItsTime() throws Exception {
+  void removedVolumeIsRestorableUntilExpiry() throws Exception {
     var removal = api.ask("DELETE", HOST + "/snapshots/home-monday?dryRun=true", "");
     assertThat(object(removal.get("plan")).get("loss"))
         .isEqualTo("vg/home-monday will be moved to the trash and become unavailable");
@@ -241,7 +241,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void whoHasSeenAPlanGetsThatOneOrNone() throws Exception {
+  void onlyThePreviewedPlanIsApplied() throws Exception {
     var rename = "{\"name\": \"other\"}";
     var seen = object(api.ask("PATCH", HOST + "/volumes/data?dryRun=true", rename).get("plan"));
     host.named("home").called("moved"); // changed directly on the host
@@ -253,7 +253,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void aRequestThatIsSentAgainIsMadeOnce() throws Exception {
+  void retriedRequestIsAppliedOnce() throws Exception {
     var request = "{\"name\": \"once\", \"origin\": \"home\"}";
     var first = api.ask("POST", HOST + "/snapshots", request, "Idempotency-Key", "k");
     var again = api.ask("POST", HOST + "/snapshots", request, "Idempotency-Key", "k");
@@ -285,7 +285,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void aChangeIsInTheRecordInTheNameOfWhoMadeIt() throws Exception {
+  void changeIsAuditedWithItsUser() throws Exception {
     api.ask("POST", HOST + "/volumes/home/trim", "");
     api.ask("POST", HOST + "/snapshots", "{\"name\": \"home-now\", \"origin\": \"home\"}");
 
@@ -317,7 +317,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void aChangeThatNobodyWaitsForIsATaskThatCanBeStopped() throws Exception {
+  void asyncChangeIsCancelableTask() throws Exception {
     var isMade = new CountDownLatch(1);
     var isAsked = new CountDownLatch(1);
     host.beforeEachChange(arguments -> {
@@ -396,7 +396,7 @@ class HostChangesApiTest {
   }
 
   @Test
-  void aPoolOfLumeosOwnCanMoreAndSaysSo() throws Exception {
+  void nativePoolReportsAdditionalCapabilities() throws Exception {
     var own = "/systems/_own";
     var made =
         api.ask(

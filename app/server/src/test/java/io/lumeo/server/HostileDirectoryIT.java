@@ -180,7 +180,7 @@ class HostileDirectoryIT {
 
   /// Another user owns the directory, and root serves the socket that it names.
   @Test
-  void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
+  void otherUsersPoolIsNamedBeforeMountAndExposesNoForeignVolumes() throws IOException {
     try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
       giveAway();
       Files.setAttribute(pool.resolve("token"), "unix:uid", 0); // as if swapped after it was read

@@ -56,7 +56,7 @@ class JsonLogEncoderTest {
   }
 
   @Test
-  void whatWasThrownIsAFieldAndNotMoreLines() throws IOException {
+  void exceptionIsAFieldNotExtraLines() throws IOException {
     var record = record(Level.ERROR, "GET /metrics failed");
     var thrown = new IOException("no\nway", new IllegalStateException("deep"));
     record.setThrowableProxy(new ThrowableProxy(thrown));

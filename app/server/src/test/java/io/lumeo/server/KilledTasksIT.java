@@ -181,7 +181,7 @@ class KilledTasksIT {
               host -> host.named("pool").extents() == 225));
 
   @Test
-  void whatWasBegunOnAHostIsFinishedOrTakenBack() throws Exception {
+  void interruptedHostChangeIsResumedOrRolledBack() throws Exception {
     var host = new SimulatedHost();
     host.thick("data", 50).with("ext4", "/srv");
     host.pool("pool", 200);
@@ -307,7 +307,7 @@ class KilledTasksIT {
       """;
 
   @Test
-  void whatWasBegunInThePoolIsWholeOrNotThere() throws Exception {
+  void interruptedPoolChangeIsAtomic() throws Exception {
     var pool = Files.createDirectory(directory.resolve("pool"));
     tokenDirectory = pool;
     var own = new PoolDirectoryConfig(pool);

@@ -39,7 +39,7 @@ class LoggingTest {
   }
 
   @Test
-  void whatWeSayIsToldFromInfoUpAndWhatLibrariesSayFromWarnings() {
+  void lumeoLogsFromInfoAndLibrariesFromWarning() {
     var ours = System.getLogger("io.lumeo.thin.ThinPool");
     var theirs = System.getLogger("io.helidon.webserver");
 
@@ -61,7 +61,7 @@ class LoggingTest {
   }
 
   @Test
-  void wordsOfABundleAreLookedUp() {
+  void resourceBundleMessagesAreResolved() {
     var words =
         new ListResourceBundle() {
           @Override
@@ -77,7 +77,7 @@ class LoggingTest {
 
   /// The PostgreSQL driver and the mail library use JDK logging.
   @Test
-  void whatIsSaidToTheLogOfTheJdkIsToldToo() throws Exception {
+  void jdkLogMessagesAreForwarded() throws Exception {
     var configuration =
         RepositoryPaths.path(Path.of("app/server/src/main/lumeo/logging.properties"));
     var properties = new Properties();

@@ -20,12 +20,12 @@ class LoginCommandTest {
   }
 
   @Test
-  void noPoolIsToBeMadeInADirectoryThatIsForSomethingElse() {
+  void poolCreationIsNotSuggestedInUnrelatedDirectory() {
     assertThat(refusal("login DIR")).contains("start its server").doesNotContain("lumeo up");
   }
 
   @Test
-  void withoutADirectoryAPoolIsToBeMade() {
+  void poolCreationIsSuggestedWithoutDirectory() {
     assertThat(refusal("login DIR/missing")).contains("create a pool with 'lumeo up'");
   }
 

@@ -13,21 +13,21 @@ import org.junit.jupiter.api.io.TempDir;
 class LumeoServerIT extends LumeoServerTestBase {
 
   @Test
-  void whoNamesAServedPoolByItsFilesIsToldItsDirectory(@TempDir Path elsewhere) throws Exception {
+  void addressingServedPoolByFilesReportsItsDirectory(@TempDir Path elsewhere) throws Exception {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
     var commands = List.of("volume list", "pool check", "pool dump", "volume create v 1G");
     try (var _ = LumeoServer.start(options(files, new PoolFormatOptions()))) {
       for (var command : commands) {
-        assertToldTheDirectory(command, files);
+        assertReportsDirectory(command, files);
       }
     }
     try (var _ = start()) {
-      assertToldTheDirectory("volume list", PoolFiles.in(directory));
+      assertReportsDirectory("volume list", PoolFiles.in(directory));
     }
     assertThat(LumeoProcess.run(named("volume list", files)).output()).contains("vol0");
   }
 
-  private void assertToldTheDirectory(String command, PoolFiles files) throws Exception {
+  private void assertReportsDirectory(String command, PoolFiles files) throws Exception {
     var outcome = LumeoProcess.run(named(command, files));
     assertThat(outcome.output())
         .as(command)

@@ -147,7 +147,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aNewPoolBeginsWithAVolumeThatIsThereAgain() throws Exception {
+  void newPoolHasPersistentInitialVolume() throws Exception {
     try (var server = start()) {
       assertThat(server.createdPool()).isTrue();
       assertThat(server.volumes().list()).extracting(ThinVolume::name).containsExactly("vol0");
@@ -161,7 +161,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void nobodyWaitsForWhatADeletedVolumeStillHolds(
+  void reclaimingDeletedVolumeDoesNotBlockCallers(
       @TempDir(factory = TmpfsTempDirFactory.class) Path dir) throws IOException {
     var blocks = 17_000; // more than one step frees
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
@@ -227,7 +227,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aVolumeMadeWhileItRunsIsExportedAtOnce() throws Exception {
+  void volumeCreatedAtRuntimeIsExportedImmediately() throws Exception {
     try (var server = start()) {
       server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
 
@@ -237,7 +237,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aSnapshotIsServedReadOnlyToThoseWhoNameIt() throws Exception {
+  void snapshotIsExportedReadOnlyByName() throws Exception {
     try (var server = start()) {
       write(server, "vol0", 1);
       server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
@@ -288,7 +288,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void whatWasDoneToADeletedVolumeIsNotToldOfTheNextOfThatName() throws Exception {
+  void newVolumeDoesNotInheritActivityOfDeletedOneWithSameName() throws Exception {
     try (var server = start()) {
       write(server, "vol0", 7);
       while (server.volumes().exports().getFirst().connectionCount() > 0) {
@@ -318,7 +318,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aVolumeWithClientsIsNeitherRolledBackNorCutShort() throws Exception {
+  void volumeWithClientsIsNotRolledBackOrShrunk() throws Exception {
     try (var server = start()) {
       write(server, "vol0", 1);
       server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
@@ -359,7 +359,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void nobodyConnectsToAVolumeWhileItIsChanged() throws Exception {
+  void clientsCannotConnectDuringVolumeChange() throws Exception {
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       var exports = new PoolNbdExports(volumes);
@@ -381,7 +381,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void whoConnectsGetsTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
+  void clientGetsRequestedVolumeDespiteConcurrentRenames() throws Exception {
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       volumes.createVolume("other", 2 << 20, Set.of(), null, null);
@@ -409,7 +409,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void whatIsInTheTrashIsNotServed() throws Exception {
+  void trashedVolumesAreNotExported() throws Exception {
     try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       volumes.createVolume("gone", 1 << 20, Set.of(VolumeTags.trash("was")), null, null);
@@ -493,7 +493,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   /// A killed server left a stale file, and its directory is now used by another pool's server.
   @Test
-  void anOldNoteSendsNobodyToAnotherPool(@TempDir Path elsewhere) throws Exception {
+  void staleServerFileDoesNotRedirectToAnotherPool(@TempDir Path elsewhere) throws Exception {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
     var note = elsewhere.resolve("m.catalog.served");
     byte[] left;
@@ -527,7 +527,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void thereIsNothingToReadWhereThereIsNoPool() {
+  void nothingIsReadWithoutPool() {
     assertThatThrownBy(() -> LumeoServer.start(options(PoolFiles.in(directory), readOnly())))
         .isInstanceOf(StorageException.NotFound.class)
         .hasMessageContaining("omit --read-only to create one");
@@ -539,7 +539,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void whatFailsUnforeseenLeavesNoDoorOpen(@TempDir Path elsewhere) throws Exception {
+  void unexpectedFailureClosesAllListeners(@TempDir Path elsewhere) throws Exception {
     var socket = elsewhere.resolve("s");
     ManagementRuntime.Factory failing =
         _ -> {
@@ -569,7 +569,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   @ParameterizedTest
   @CsvSource({"true, NBD, --nbd", "false, REST, --rest"})
-  void aTakenPortIsFoundBeforeAnythingIsMade(boolean nbd, String what, String option)
+  void portInUseIsDetectedBeforeCreatingAnything(boolean nbd, String what, String option)
       throws Exception {
     var served = directory.resolve("new");
     try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -585,7 +585,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void anotherServersSocketIsFoundBeforeAnythingIsMade() throws Exception {
+  void socketInUseIsDetectedBeforeCreatingAnything() throws Exception {
     var served = directory.resolve("new");
     try (var first = start()) {
       var taken = first.nbdSocket().orElseThrow();
@@ -636,7 +636,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void anAddressOfVersionSixIsGivenBackAsPeopleWriteIt() throws Exception {
+  void ipv6AddressIsFormattedConventionally() throws Exception {
     var free = ServerOptions.address("[::1]:0");
     try (var server = LumeoServer.start(options(directory, free, free))) {
       assertThat(server.tcpUri("vol0").orElseThrow())
@@ -649,7 +649,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   @ParameterizedTest
   @CsvSource({"none, false, false", "unix, true, false", "0, true, true"})
-  void nbdIsLetInWhereItIsWanted(String where, boolean unix, boolean tcp) throws Exception {
+  void nbdListensWhereConfigured(String where, boolean unix, boolean tcp) throws Exception {
     var free = ServerOptions.onFreePorts(directory);
     var options =
         new ServerOptions(
@@ -686,7 +686,7 @@ class LumeoServerTest extends LumeoServerTestBase {
     "vol0, 513, --volume-size",
     "a/b, 512, invalid volume name"
   })
-  void aFirstVolumeThatCannotBeIsRefusedBeforeThereIsAPool(
+  void invalidInitialVolumeIsRejectedBeforePoolCreation(
       String name, long sizeBytes, String message) {
     var free = ServerOptions.onFreePorts(directory);
     assertThatThrownBy(() ->
@@ -705,7 +705,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aSecondServerOfAPoolIsToldOfTheFirst() throws Exception {
+  void secondServerOfPoolReportsTheFirst() throws Exception {
     try (var _ = start()) {
       assertThatThrownBy(this::start)
           .isInstanceOf(StorageException.Busy.class)
@@ -717,7 +717,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void aTakenPortIsSaidAndThePoolIsLetGo(@TempDir Path other) throws Exception {
+  void portInUseIsReportedAndPoolIsReleased(@TempDir Path other) throws Exception {
     var free = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     LumeoServer.start(options(other, free, free)).close();
     try (var first = start()) {
@@ -759,7 +759,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   @Test
-  void whoSaysNonsenseOfNbdIsToldWhatIsPossibleThere() {
+  void invalidNbdOptionListsValidValues() {
     assertThatThrownBy(() -> NbdListeners.of("foo", directory))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessage("'foo' is not an address; write it as 127.0.0.1:10809, 10809, unix or none");
@@ -767,7 +767,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   @ParameterizedTest
   @CsvSource({"9000", "127.0.0.1:9000", "localhost:9000", "[::1]:9000"})
-  void addressesAreReadAsPeopleWriteThem(String text) throws Exception {
+  void parsesCommonAddressFormats(String text) throws Exception {
     var address = ServerOptions.address(text);
 
     assertThat(address.getPort()).isEqualTo(9000);
@@ -849,7 +849,7 @@ class LumeoServerTest extends LumeoServerTestBase {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aNewPoolSaysWhenItsDiskHasLessThanItPromises(boolean less) throws Exception {
+  void newPoolWarnsWhenLargerThanFreeDiskSpace(boolean less) throws Exception {
     long bytes = less ? 2 * directory.toFile().getUsableSpace() : 1 << 20;
     var format = format("--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
     try (var server = LumeoServer.start(options(PoolFiles.in(directory), format))) {

@@ -14,7 +14,7 @@ class ManPagesIT {
       Path.of(System.getProperty("lumeo.root"), "packaging", "man").toAbsolutePath();
 
   @Test
-  void groffHasNothingToSayAboutThem() throws IOException, InterruptedException {
+  void groffReportsNoWarnings() throws IOException, InterruptedException {
     try (var all = Files.list(DIRECTORY)) {
       for (var file : all.sorted().toList()) {
         var groff =

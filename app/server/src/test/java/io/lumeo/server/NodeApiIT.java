@@ -79,7 +79,7 @@ class NodeApiIT {
 
   @Test
   @Order(1)
-  void anybodyReadsTheStateAtAnyMasterAndOnlyAnAdministratorChangesIt() {
+  void stateIsReadableAtAnyMasterAndWritableOnlyByAdministrator() {
     awaitPlain("/api/v1/cluster/health", "200 {\"status\":\"healthy\"");
     assertThat(plain(follower, "GET", "/api/v1/raft/status"))
         .containsPattern("\"leader_id\":\"master-\\d\"");
@@ -188,7 +188,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void theDailyCheckTellsOfTheErrorsOfTheLastHourAndSendsMail(@TempDir Path bin)
+  void dailyCheckReportsLastHourErrorsAndSendsMail(@TempDir Path bin)
       throws IOException {
     var logs = Files.createDirectory(directory.resolve("logs"));
     var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
@@ -225,7 +225,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void aRecoveryAsksEveryDatanodeBeforeItAnswers() {
+  void recoveryQueriesEveryDatanodeBeforeResponding() {
     asked.clear();
 
     assertThat(admin(follower, "POST", "/api/v1/recovery/start")).startsWith("200");
@@ -262,7 +262,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void doctorSaysWhatIsToBlameForASlowCluster() throws IOException {
+  void doctorReportsCauseOfSlowCluster() throws IOException {
     assertThat(doctorWith(40_000, 0, 0)).contains("disk disk-1 of datanode-1 is slow: 40 ms");
     assertThat(doctorWith(0, 0, 30_000)).contains("the network to datanode-1 is slow: 30 ms");
     assertThat(doctorWith(0, 9000, 0)).contains("datanode-1 are queued for 9 ms", "'read_threads'");
@@ -308,7 +308,7 @@ class NodeApiIT {
 
   @Test
   @Order(6)
-  void aDatanodeIsRemovedOnlyWhenNothingIsLostAndDoctorSaysWhyItIsSilent() throws IOException {
+  void datanodeIsRemovedOnlyWithoutDataLossAndDoctorExplainsUnresponsiveness() throws IOException {
     var path = "/api/v1/nodes/" + DATANODE;
     admin(follower, "POST", path + "/decommission");
     assertThat(admin(follower, "DELETE", path + "/maintenance")).contains("decommissioning");

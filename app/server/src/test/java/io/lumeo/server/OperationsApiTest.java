@@ -156,7 +156,7 @@ class OperationsApiTest {
   // --- the systems
 
   @Test
-  void thePoolIsASystemThatIsLookedAfter() throws Exception {
+  void poolIsAManagedSystem() throws Exception {
     var system = one("GET", "/systems/local", "", 200);
     assertThat(field(system, "kind")).isEqualTo("pool");
     assertThat(field(system, "location")).isEqualTo(directory.toString());
@@ -175,7 +175,7 @@ class OperationsApiTest {
   }
 
   @Test
-  void whatIsMadeIsSeenAtOnce() throws Exception {
+  void createdObjectsAreVisibleImmediately() throws Exception {
     volume("seen-at-once");
     assertThat(get("/systems/local/volumes"))
         .anySatisfy(volume -> {
@@ -187,7 +187,7 @@ class OperationsApiTest {
   }
 
   @Test
-  void theOverviewSaysWhatNeedsAPersonAndWhatIsLeft() throws Exception {
+  void overviewShowsRequiredActionsAndFreeSpace() throws Exception {
     var overview = one("GET", "/overview", "", 200);
     var capacity = (Map<?, ?>) field(overview, "capacity");
     assertThat((long) field(capacity, "sizeBytes"))
@@ -256,7 +256,7 @@ class OperationsApiTest {
   }
 
   @Test
-  void aPreviewShowsTheNextRunsAndWhatWillBeKept() throws Exception {
+  void previewShowsNextRunsAndRetention() throws Exception {
     var preview =
         one(
             "POST",
@@ -290,7 +290,7 @@ class OperationsApiTest {
   }
 
   @Test
-  void whatGrowsIsExplained() throws Exception {
+  void growthIsExplained() throws Exception {
     assertThat(get("/growth"))
         .isNotEmpty()
         .allSatisfy(line ->
@@ -303,7 +303,7 @@ class OperationsApiTest {
   // --- metrics and forecasts
 
   @Test
-  void whatWasMeasuredIsASeries() throws Exception {
+  void measurementsAreReturnedAsSeries() throws Exception {
     var pool = field(get("/systems/local/pools").getFirst(), "uuid");
     var series =
         one(
@@ -323,7 +323,7 @@ class OperationsApiTest {
   // --- alerts
 
   @Test
-  void aSilenceIsMadeShownAndEnded() throws Exception {
+  void silenceIsCreatedShownAndEnded() throws Exception {
     var until = Instant.now().plus(Duration.ofHours(1)).toString();
     var made =
         one(
@@ -388,7 +388,7 @@ class OperationsApiTest {
   }
 
   @Test
-  void theConfigurationIsCheckedChangedComparedAndTakenBack() throws Exception {
+  void configurationIsValidatedChangedComparedAndRolledBack() throws Exception {
     var before = send("GET", "/configuration", "");
     var version = (long) field((Map<?, ?>) json(before, 200), "version");
     var tag = before.headers().firstValue("ETag").orElseThrow();
@@ -422,7 +422,7 @@ class OperationsApiTest {
   // --- authentication
 
   @Test
-  void theOwnerComesInByALinkOnceAndWhatIsDoneIsWrittenDown() throws Exception {
+  void ownerLogsInByOneTimeLinkAndActionsAreAudited() throws Exception {
     var link = server().initialLoginLink().orElseThrow();
     var code = link.replace("/?link=", "");
     assertThat(new StartupBanner(server(), directory, "lumeo").text())
@@ -450,7 +450,7 @@ class OperationsApiTest {
   // --- events
 
   @Test
-  void whatChangesIsToldByWhateverWay() throws Exception {
+  void changesFromAnySourceAreReported() throws Exception {
     BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     var request =
         HttpRequest.newBuilder(

@@ -74,7 +74,7 @@ class PackagingIT {
   /// The unit keeps only the privileges that LVM and its file systems need. The exposure score must
   /// not exceed 5.8 of 10.
   @Test
-  void whatTheAgentCanDoWithoutIsTakenFromIt() throws IOException, InterruptedException {
+  void agentDropsUnneededPrivileges() throws IOException, InterruptedException {
     checkExposure(UNIT, 58);
   }
 
@@ -109,7 +109,7 @@ class PackagingIT {
   }
 
   @Test
-  void theUnitCallsACommandThatThereIs() throws IOException {
+  void unitRunsExistingCommand() throws IOException {
     assertThat(Files.readString(UNIT))
         .contains("lumeo agent --config /etc/lumeo/lumeo.yaml")
         .contains("ExecReload=/bin/kill -HUP $MAINPID");

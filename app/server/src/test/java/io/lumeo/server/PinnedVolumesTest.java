@@ -24,7 +24,7 @@ class PinnedVolumesTest {
   private static final String CREATE = "volume create %s %s -O replicas=1,pinned";
 
   @Test
-  void aPinnedVolumeNeedsTheTierReservesItsSpaceThereAndGivesItBack(
+  void pinnedVolumeRequiresTierAndReservesAndReleasesSpace(
       @TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials())) {

@@ -28,7 +28,7 @@ class PostgresIT {
   @TempDir Path directory;
 
   @Test
-  void whatItKnewIsThereAfterTheLineAndAfterItWasKilled() throws Exception {
+  void stateSurvivesSwitchToPostgresAndKill() throws Exception {
     write("");
     try (var before = serve()) {
       var token = "{\"name\":\"reader-of-metrics\",\"role\":\"viewer\"}";

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RemediesApiTest {
   @Test
-  void aRemedyIsShownThenAppliedOnceByWhoMayChangeItsSystem(@TempDir Path directory)
+  void remedyIsShownThenAppliedOnceByAuthorizedUser(@TempDir Path directory)
       throws Exception {
     try (var server = new ServerFixture(directory)) {
       var alert = server.awaitAlert();

@@ -52,7 +52,7 @@ class RollingUpgradeTest {
   }
 
   @Test
-  void theStatusTellsTheVersionsAndNodesThatRunThisOneAreLeftAlone() {
+  void statusShowsVersionsAndUpToDateNodesAreSkipped() {
     await()
         .untilAsserted(() ->
             assertThat(cluster.administration().status().nodes())
@@ -94,7 +94,7 @@ class RollingUpgradeTest {
   }
 
   @Test
-  void aNodeThatDoesNotComeBackEndsItAndKeepsTheNextFromBeginning() throws Exception {
+  void nodeThatFailsToRejoinAbortsUpgradeAndBlocksTheNext() throws Exception {
     var upgrade = upgrade(this::stopOnly, Duration.ofSeconds(2), () -> false);
     var plan = upgrade.plan(true);
 

@@ -63,7 +63,7 @@ class ServeIT {
   }
 
   @Test
-  void itServesAndLooksAfterThePoolThatIsNamed() throws Exception {
+  void servesAndManagesGivenPool() throws Exception {
     write(
         """
         hosts: [{name: scratch, kind: pool, directory: %1$s/pool}]
@@ -126,7 +126,7 @@ class ServeIT {
       """;
 
   @Test
-  void whatWasBegunInATerminalEndsWithIt() throws Exception {
+  void processStartedInTerminalExitsWithIt() throws Exception {
     var pool = directory.resolve("pool");
     var words = LumeoProcess.words("up", pool.toString(), "--nbd", "none", "--rest", "0");
     var command = new java.util.ArrayList<>(java.util.List.of("python3", "-c", TERMINAL));

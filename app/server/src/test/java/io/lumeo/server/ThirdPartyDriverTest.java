@@ -111,7 +111,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void whatItCannotDoIsRefusedInOneLine() {
+  void unsupportedOperationIsRejectedInOneLine() {
     lumeo("snapshot create rack:books@monday");
     var before = rack().applied();
 
@@ -128,7 +128,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void theDoctorsCommandRepairsWhatItFinds() {
+  void commandSuggestedByDoctorFixesProblem() {
     lumeo("doctor rack");
     fill(950);
     assertThat(run("forecast").output())
@@ -143,7 +143,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void aSnapshotIsCopiedToAnOwnPoolAndBack() {
+  void snapshotIsCopiedToNativePoolAndBack() {
     lumeo("volume create rack:upper/maps 8M");
     var maps = rack().contents().volume("upper/maps").orElseThrow().uuid();
     rack().overwrite(maps, new VolumeRange(0, MIB));
@@ -171,7 +171,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void aCommandFinishesWhatTheAgentOfAServerTransfersToADirectory() throws Exception {
+  void commandFinishesServerAgentsTransferToDirectory() throws Exception {
     serve("");
     rack().overwrite(books(), new VolumeRange(0, MIB));
     assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent will transfer");
@@ -352,7 +352,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void aPolicyNamesSnapshotsByItsRulesAndKeepsAsManyAsItSays() throws Exception {
+  void policyFollowsNamingRulesAndRetentionCount() throws Exception {
     lumeo("volume create rack:lower/system-of-the-old-library 8M");
     lumeo("policy add rack:system-of-the-old-library --name often --hourly --keep 2");
     serve("");
@@ -377,7 +377,7 @@ class ThirdPartyDriverTest {
   }
 
   @Test
-  void restShowsItsWordsAndAnswersAsForAnOwnPool() throws Exception {
+  void restUsesDriverTermsAndRespondsAsForNativePool() throws Exception {
     serve("  - {name: own, kind: pool, directory: %s/pool}\n".formatted(directory));
 
     assertThat(api.ask("GET", RACK, "")).containsEntry("kind", "fake");

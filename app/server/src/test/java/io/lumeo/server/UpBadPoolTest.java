@@ -96,7 +96,7 @@ class UpBadPoolTest {
   }
 
   @Test
-  void noPoolIsMadeInTheDirectoryOfACluster() throws IOException {
+  void noPoolIsCreatedInClusterDirectory() throws IOException {
     directory = directory.resolve("cluster");
     Files.createFile(Files.createDirectories(directory.resolve("admin")).resolve("masters"));
     refused(2, "is a cluster directory");

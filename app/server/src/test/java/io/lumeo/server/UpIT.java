@@ -43,7 +43,7 @@ class UpIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"TERM", "INT"})
-  void askedToStopItCommitsAndEndsWell(String signal) throws Exception {
+  void stopRequestCommitsAndExitsCleanly(String signal) throws Exception {
     try (var up = LumeoProcess.up(directory)) {
       write(up, 5);
       assertThat(up.signal(signal)).isZero();
@@ -120,7 +120,7 @@ class UpIT {
   }
 
   @Test
-  void whatAKilledServerLeftIsNotInTheWay() throws Exception {
+  void leftoversOfKilledServerDoNotBlockStartup() throws Exception {
     try (var up = LumeoProcess.up(directory)) {
       write(up, 9);
       up.kill();

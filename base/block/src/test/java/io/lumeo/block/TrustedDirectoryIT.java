@@ -29,7 +29,7 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
   }
 
   @Test
-  void aHardLinkIsRefusedWhereAnotherUserCanHaveMadeIt() throws IOException {
+  void hardLinkIsRejectedIfAnotherUserCouldHaveCreatedIt() throws IOException {
     Files.createLink(file, secret);
     try (var directory = TrustedDirectory.open(pool)) {
       assertThat(directory.exists("file")).isTrue();

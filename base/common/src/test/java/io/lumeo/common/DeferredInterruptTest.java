@@ -9,7 +9,7 @@ class DeferredInterruptTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void cleanUpRunsUninterruptedAndTheInterruptComesBack(boolean wasInterrupted) {
+  void cleanupRunsUninterruptedAndInterruptIsRestored(boolean wasInterrupted) {
     if (wasInterrupted) {
       Thread.currentThread().interrupt();
     }

@@ -63,7 +63,7 @@ class AdmissionControllerTest {
   }
 
   @Test
-  void aSlowClientStaysUnlessThatMakesTheSharesMoreEven() throws IOException {
+  void slowClientIsEvictedOnlyToImproveFairness() throws IOException {
     stall("a", "a", "a");
     pass(60);
     assertRefused("a");

@@ -97,7 +97,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void aRollbackKeepsWhatItReplaces() throws StorageSystemException {
+  void rollbackKeepsReplacedContent() throws StorageSystemException {
     var image = ceph.create(pool, "fickle");
     ceph.write("rbd/fickle", 0, 4096, 1);
     var good = ceph.snapshot(image, "good");
@@ -182,7 +182,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void aSnapshotCostsWhatWasWrittenBeforeAndAgainAfterIt() throws StorageSystemException {
+  void snapshotUsageEqualsOverwrittenData() throws StorageSystemException {
     var image = ceph.create(pool, "costly");
     ceph.write("rbd/costly", 0, (int) (8 * MIB), 1);
     var first = ceph.snapshot(image, "costly-1");
@@ -244,7 +244,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void aCopyLosesWhatAShrinkOrARollbackHasTaken() throws StorageSystemException {
+  void copyDropsDataRemovedByShrinkOrRollback() throws StorageSystemException {
     var image = ceph.create(pool, "tidal");
     ceph.write("rbd/tidal", 0, 4096, 1);
     var early = ceph.snapshot(image, "tidal-0");
@@ -261,7 +261,7 @@ abstract class CephDriverContract {
   }
 
   @Test
-  void aCloneIsCopiedWithWhatItInheritsAndWithoutWhatItDiscarded() throws StorageSystemException {
+  void cloneCopyIncludesInheritedAndExcludesDiscardedData() throws StorageSystemException {
     var image = ceph.create(pool, "parent");
     ceph.write("rbd/parent", 0, (int) SIZE, 1);
     var base = ceph.snapshot(image, "parent-1");

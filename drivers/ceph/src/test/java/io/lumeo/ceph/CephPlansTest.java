@@ -422,7 +422,7 @@ class CephPlansTest {
   }
 
   @Test
-  void aRollbackThatIsFinishedLateKeepsWhatWasWrittenSince() throws StorageSystemException {
+  void resumedRollbackKeepsLaterWrites() throws StorageSystemException {
     assertThat(isInterrupted(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
     var cut = ceph.system().unfinishedPlans().getFirst();
@@ -550,7 +550,7 @@ class CephPlansTest {
   }
 
   @Test
-  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne()
+  void deltaBatchesShareOneExportAndOtherRangesUseFullExport()
       throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "tuesday");

@@ -62,7 +62,7 @@ class CephScanTest {
   }
 
   @Test
-  void anAddressTellsQemuHowToFindTheCluster() throws StorageSystemException {
+  void addressIncludesClusterConnectionForQemu() throws StorageSystemException {
     ceph.rbd("create", "rbd/a:b", "--size", "8388608B");
     var options = Map.of("conf", "/etc/big.conf", "user", "vm");
     assertThat(

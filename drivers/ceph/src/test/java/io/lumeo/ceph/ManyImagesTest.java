@@ -73,7 +73,7 @@ class ManyImagesTest {
   }
 
   @Test
-  void changesAmongTenThousandImagesCostWhatTheyCostAlone() throws StorageSystemException {
+  void changeCostIsUnaffectedByTenThousandImages() throws StorageSystemException {
     var alone = costAmong(1);
     var among = costAmong(10_000);
 

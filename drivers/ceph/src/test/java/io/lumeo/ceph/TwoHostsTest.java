@@ -86,7 +86,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void afterAStepThatOutlastedTheLockWhatFollowsIsCheckedAgain() throws StorageSystemException {
+  void remainingStepsAreRecheckedAfterLockExpires() throws StorageSystemException {
     host.before =
         line -> {
           if (line.contains("rollback")) {

@@ -132,7 +132,7 @@ class InspectionTest {
     "etc/there, 268435457, the file is larger than 256 MiB",
     "etc/there, 5, only 0 of its 5 bytes could be copied"
   })
-  void onlyAWholeRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
+  void onlyCompleteRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
       throws StorageSystemException, IOException {
     inside.answer("stat -c %s", new CommandResult(0, size + "\n", "", Duration.ZERO, false));
     inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));

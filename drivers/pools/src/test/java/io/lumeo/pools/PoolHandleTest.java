@@ -96,7 +96,7 @@ class PoolHandleTest {
   }
 
   @Test
-  void aCloneTakesAQuotaAndGivesItBack() throws IOException {
+  void cloneQuotaCanBeSetAndCleared() throws IOException {
     var origin = state().uuid(volumes.get("v"));
     run(new PoolAction.Clone(origin, "v", "c", FaultInjectingPool.tags("t"), 4 * BLOCK, "plan"));
     var clone = volumes.get("c");

@@ -104,7 +104,7 @@ class PoolInspectionTest {
   }
 
   @Test
-  void theHostSeesWhatTheSnapshotHolds() throws Exception {
+  void hostSeesSnapshotContent() throws Exception {
     assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(CLEAN);
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);

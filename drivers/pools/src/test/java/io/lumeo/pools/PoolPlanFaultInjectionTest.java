@@ -344,7 +344,7 @@ class PoolPlanFaultInjectionTest {
   }
 
   @Test
-  void aRollbackIsNotMadeTwice() throws Exception {
+  void rollbackIsNotAppliedTwice() throws Exception {
     try (var pool = pool()) {
       var plan = pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), false, null));
       pool.injectFaultAt(0, Fault.DIES_AFTER);

@@ -145,7 +145,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void aClientMakesAVolumeOpen() throws Exception {
+  void volumeWithClientIsReportedOpen() throws Exception {
     pool.createUnmanaged("v");
     assertThat(pool.volume("v").open()).isFalse();
     pool.exports.add(
@@ -154,7 +154,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void theOriginIsKnownByNameWhereNoTagTellsIt() throws Exception {
+  void originIsResolvedByNameWithoutTag() throws Exception {
     var origin = pool.createUnmanaged("v");
     pool.volumes.createSnapshot("s", "v", Set.of());
     assertThat(pool.volume("s").origin()).isEqualTo(origin);
@@ -192,7 +192,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void aPoolThatIsOpenElsewhereIsBusyAndOneThatIsNotThereIsNotFound() throws Exception {
+  void poolOpenElsewhereIsBusyAndMissingPoolIsNotFound() throws Exception {
     var elsewhere = system(() -> new PoolHandle(open(directory), ExportController.NONE));
     assertThatThrownBy(elsewhere::inventory)
         .isInstanceOf(Busy.class)
@@ -267,7 +267,7 @@ class PoolStorageSystemTest {
   // --- creation
 
   @Test
-  void aVolumeIsMadeOfItsExactSizeAndKnownByItsTags() throws Exception {
+  void volumeIsCreatedWithExactSizeAndIdentifiedByTags() throws Exception {
     var plan =
         pool.system.plan(
             new Change.CreateVolume(pool.pool(), "v", MIB + 512, tags("lumeo.policy=p", "b")));
@@ -417,7 +417,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void thePoolsMetadataGrowsUpToWhatTheFormatCanAddress() throws Exception {
+  void poolMetadataGrowsUpToFormatLimit() throws Exception {
     var plan = pool.system.plan(new Change.ExtendPoolMetadata(pool.pool(), 4 * MIB));
     pool.apply(plan);
     var grown = pool.system.inventory().pools().getFirst().metadata();
@@ -503,7 +503,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void trimGivesBlocksOfZeroesBack() throws Exception {
+  void trimReclaimsZeroBlocks() throws Exception {
     var v = pool.createUnmanaged("v");
     pool.write("v", 0);
     long used = pool.system.inventory().pools().getFirst().data().usedBytes();
@@ -600,7 +600,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void adviceToEmptyTheTrashDoesNotDeleteWhatWasRestoredSince() throws Exception {
+  void emptyTrashAdviceDoesNotDeleteRestoredVolumes() throws Exception {
     var v = pool.createManaged("v");
     try (var device = pool.volumes.open("v")) {
       device.write(0, MemorySegment.ofArray(new byte[(int) MIB]).fill((byte) 1));
@@ -783,7 +783,7 @@ class PoolStorageSystemTest {
   }
 
   @Test
-  void aCloneIsRolledBackToTheSnapshotItCameFrom() throws Exception {
+  void cloneIsRolledBackToItsSourceSnapshot() throws Exception {
     pool.createUnmanaged("v");
     pool.write("v", 1);
     var s = pool.snapshot("v", "s");
@@ -969,7 +969,7 @@ class PoolStorageSystemTest {
   // --- plans that no longer hold
 
   @Test
-  void aPlanHoldsOnlyForThePoolItWasMadeFor() throws Exception {
+  void planIsValidOnlyForItsPool() throws Exception {
     var v = pool.createUnmanaged("v");
     var plan = pool.system.plan(new Change.RollBack(v, pool.snapshot("v", "old"), true, "s"));
     pool.createUnmanaged("other");

@@ -117,7 +117,7 @@ class DiscardScenariosTest {
   }
 
   @Test
-  void theTailOfADeviceThatEndsInsideABlockIsAWholeBlock() throws IOException {
+  void partialLastBlockCountsAsFullBlock() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().createThin(new ThinId(0));
       var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK + 5000, false, null);
@@ -305,7 +305,7 @@ class DiscardScenariosTest {
   }
 
   @Test
-  void zeroesThatMayPunchFreeWholeBlocksAndZeroesThatKeepAllocateThem() throws IOException {
+  void writeZeroesFreesFullBlocksIfPunchingAndOtherwiseAllocates() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, 4 * BLOCK));

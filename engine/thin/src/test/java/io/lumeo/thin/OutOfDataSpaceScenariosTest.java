@@ -244,7 +244,7 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   @DisplayName("extend-resumes")
-  void extendingAPoolThatIsOutOfSpaceBringsItBackToWriteMode() throws IOException {
+  void extendingFullPoolRestoresWriteMode() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);

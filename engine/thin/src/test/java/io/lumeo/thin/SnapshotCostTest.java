@@ -32,7 +32,7 @@ class SnapshotCostTest {
   }
 
   @Test
-  void aSnapshotTakesTheSameWorkHoweverManyThereAre() throws IOException {
+  void snapshotCostIsIndependentOfSnapshotCount() throws IOException {
     var few = workOfASnapshot(FEW, 0);
     var many = workOfASnapshot(FEW, SNAPSHOTS);
     assertThat(many.read()).isLessThanOrEqualTo(few.read() + DEEPER_TREES);

@@ -102,7 +102,7 @@ class ExternalIdentityTest {
   }
 
   @Test
-  void aNameThatWouldMisleadIsMadeHarmless() throws Exception {
+  void misleadingNameIsSanitized() throws Exception {
     assertThat(enter("1", "<Ada Lovelace>", UserRole.VIEWER).session().user())
         .isEqualTo("Ada-Lovelace-");
     assertThat(enter("2", "-".repeat(9), UserRole.VIEWER).session().user())

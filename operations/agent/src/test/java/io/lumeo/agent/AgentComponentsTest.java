@@ -47,7 +47,7 @@ class AgentComponentsTest {
   }
 
   @Test
-  void aClockThatIsSetBackToWhatItWasHasNotMoved() {
+  void clockResetToPreviousTimeCountsAsUnchanged() {
     var time = new ManualTime(AgentFixture.START);
     var watch = new ClockJumpDetector(time);
     time.set(time.instant().minus(Duration.ofHours(10)));
@@ -96,7 +96,7 @@ class AgentComponentsTest {
   }
 
   @Test
-  void aReloadThatIsAskedForWhileTheAgentOpensIsDoneOnceItIsThere() {
+  void reloadRequestedDuringStartupRunsAfterStartup() {
     var done = new AtomicInteger();
     var reloads = new PendingReload();
     reloads.request();
@@ -219,7 +219,7 @@ class AgentComponentsTest {
   }
 
   @Test
-  void aHostsCommandsMayTakeAsLongAsItsSettingsSay(@TempDir Path directory) throws Exception {
+  void hostCommandsUseConfiguredTimeout(@TempDir Path directory) throws Exception {
     var deadline = Duration.ofMinutes(7);
     var asked = new ArrayList<Duration>();
     var setup =

@@ -296,7 +296,7 @@ class AgentTest {
   }
 
   @Test
-  void whatFillsGrowsAtTheNextPoll() throws Exception {
+  void fillingStorageIsExtendedAtNextPoll() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one"));
     system("one").write(home, 9 * GIB);
@@ -315,7 +315,7 @@ class AgentTest {
   }
 
   @Test
-  void aHostThatDoesNotAnswerIsShownAsThatAndLookedAtAgain() throws Exception {
+  void unreachableHostIsReportedAndPolledAgain() throws Exception {
     system("one").unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     start();
     await().until(() -> watching.looks.stream().anyMatch(PollResult.Failure.class::isInstance));
@@ -499,7 +499,7 @@ class AgentTest {
   }
 
   @Test
-  void aConfigurationThatCannotBeKeptIsRefusedAndTheAgentGoesOn() throws Exception {
+  void unstorableConfigurationIsRejectedAndAgentContinues() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one"));
     fill("configuration_version");
@@ -577,7 +577,7 @@ class AgentTest {
   }
 
   @Test
-  void itLooksMoreOftenWhereSomethingFills() throws Exception {
+  void pollsMoreOftenWhileStorageFills() throws Exception {
     watching.rate = 100 * GIB;
     start();
     await().until(() -> watching.hasSeen("one"));
@@ -628,7 +628,7 @@ class AgentTest {
   }
 
   @Test
-  void theStateCanBeReadBesideIt() throws Exception {
+  void stateIsReadableWhileAgentRuns() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one"));
     var views = new ArrayList<Problem>();

@@ -119,7 +119,7 @@ class HangingRoundTest {
           });
     }
 
-    void untilThereIsASnapshot() {
+    void awaitSnapshot() {
       await()
           .until(() -> {
             time.pass(Duration.ofMinutes(5));
@@ -169,7 +169,7 @@ class HangingRoundTest {
     }
     noLockIsLeft();
     try (var next = new Running()) {
-      next.untilThereIsASnapshot();
+      next.awaitSnapshot();
     }
     noLockIsLeft();
   }
@@ -180,7 +180,7 @@ class HangingRoundTest {
       running.untilItHangs();
       write("3m");
       running.agent.reload();
-      running.untilThereIsASnapshot();
+      running.awaitSnapshot();
     }
     noLockIsLeft();
   }

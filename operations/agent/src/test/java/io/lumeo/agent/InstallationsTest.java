@@ -98,7 +98,7 @@ class InstallationsTest {
   }
 
   @Test
-  void whatNamesNoInstallationIsWhoseThePolicyIs() throws Exception {
+  void snapshotWithoutInstallationBelongsToPolicyOwner() throws Exception {
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "/home");
     host.thin("older", "pool", 100).of("home").tagged("lumeo.managed", "lumeo.policy=nightly");

@@ -60,7 +60,7 @@ class PrefetchTest {
   }
 
   @Test
-  void whatIsAskedWithALookTakesNoWayOfItsOwn() throws Exception {
+  void requestPrefetchedWithPollNeedsNoExtraRoundTrip() throws Exception {
     var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
     var looking = prefetch.during(() -> host.prefetch(List.of(REPORT, STATUS)));
     ask(looking, REPORT);
@@ -74,7 +74,7 @@ class PrefetchTest {
   }
 
   @Test
-  void othersWhoGoThereTakeNothingAlong() throws Exception {
+  void otherCallersDoNotPrefetch() throws Exception {
     var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
     ask(host.prefetch(List.of(REPORT, STATUS)), REPORT);
     prefetch.then(() -> ask(host, COUNTERS));

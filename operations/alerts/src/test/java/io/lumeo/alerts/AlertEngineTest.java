@@ -149,7 +149,7 @@ class AlertEngineTest {
   }
 
   @Test
-  void whatAnotherVersionStoredIsDroppedAndRaisedAgain() throws IOException {
+  void alertsStoredByAnotherVersionAreDroppedAndRaisedAgain() throws IOException {
     look(List.of(up("db1"), snapshot(0.95)));
     for (var table : List.of("alert", "alert_outbox")) {
       database.write(handle -> handle.execute("UPDATE " + table + " SET body = '[]'"));
@@ -165,7 +165,7 @@ class AlertEngineTest {
   }
 
   /// Enables or disables writes to simulate a full disk.
-  private void letStateTakeWrites(boolean takesThem) {
+  private void allowStateWrites(boolean takesThem) {
     for (var table : List.of("alert", "alert_outbox")) {
       for (var change : List.of("INSERT", "DELETE")) {
         var name = table + "_" + change;
@@ -189,7 +189,7 @@ class AlertEngineTest {
   @Test
   void alertsAreSentOnceWhenStateIsUnwritable() throws IOException {
     look(List.of(up("db1"), snapshot(0.75)));
-    letStateTakeWrites(false);
+    allowStateWrites(false);
     alerting.deliver();
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
@@ -202,7 +202,7 @@ class AlertEngineTest {
     assertThat(mail.subjects().getLast()).startsWith("[critical]");
     assertThat(alerting.isStateBehind()).isTrue();
 
-    letStateTakeWrites(true);
+    allowStateWrites(true);
     clock.advance(Duration.ofMinutes(1));
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
@@ -295,7 +295,7 @@ class AlertEngineTest {
   }
 
   @Test
-  void aChannelIsTriedAgainAsOftenAsItSays() {
+  void channelUsesConfiguredRetryCount() {
     mail.refusals = 100;
     mail.retries = 1;
     look(List.of(up("db1"), snapshot(0.95)));
@@ -328,7 +328,7 @@ class AlertEngineTest {
   }
 
   @Test
-  void whatWaitsForAChannelThatIsNoMoreIsDropped() {
+  void pendingNotificationsForRemovedChannelAreDropped() {
     mail.refusals = 1;
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();

@@ -102,7 +102,7 @@ class AlertEvaluatorTest {
   }
 
   @Test
-  void aDayOfPeaceMakesAnEndQuickAgain() {
+  void quietDayResetsResolveDelay() {
     for (var i = 0; i < 6; i++) {
       seen.after(Duration.ofHours(3)).evaluate(up("db1"), snapshot(0.75));
       seen.afterMinutes(1).evaluate(up("db1"), snapshot(0.1));
@@ -160,7 +160,7 @@ class AlertEvaluatorTest {
   }
 
   @Test
-  void whatIsGoneFromAHostThatIsUpIsResolved() {
+  void alertForObjectRemovedFromReachableHostIsResolved() {
     seen.evaluate(up("db1"), snapshot(0.95));
     seen.notifications();
     seen.afterMinutes(1).evaluate(up("db1"));
@@ -262,7 +262,7 @@ class AlertEvaluatorTest {
   }
 
   @Test
-  void whatIsNotANumberRaisesNothing() {
+  void nanRaisesNoAlert() {
     seen.evaluate(up("db1"), snapshot(Double.NaN));
     assertThat(seen.state.alerts()).isEmpty();
   }

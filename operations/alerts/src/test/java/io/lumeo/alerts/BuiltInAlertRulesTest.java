@@ -49,7 +49,7 @@ class BuiltInAlertRulesTest {
     "PoolFillingFast, 1800, CRITICAL",
     "GroupCannotExtend, 1, WARNING"
   })
-  void everyFigureThatWasAskedForIsAStep(String rule, double threshold, Severity severity) {
+  void everyRequiredThresholdIsAStep(String rule, double threshold, Severity severity) {
     assertThat(rule(rule).steps()).contains(new Step(severity, threshold));
   }
 
@@ -74,7 +74,7 @@ class BuiltInAlertRulesTest {
   }
 
   @Test
-  void everyRuleLooksAtMetricsThatExist() {
+  void everyRuleUsesExistingMetrics() {
     var names = Stream.of(Metric.values()).map(Metric::id).collect(Collectors.toSet());
     for (var rule : BuiltInAlertRules.defaults()) {
       var metrics = METRIC.matcher(rule.measure().expression());
@@ -86,7 +86,7 @@ class BuiltInAlertRulesTest {
   }
 
   @Test
-  void everyRuleSaysWhatItMeansAndWhatToDo() {
+  void everyRuleHasDescriptionAndAction() {
     for (var rule : BuiltInAlertRules.defaults()) {
       assertThat(rule.meaning()).as(rule.name()).hasSizeGreaterThan(30).endsWith(".");
       assertThat(rule.next()).as(rule.name()).isNotEmpty();
@@ -221,7 +221,7 @@ class BuiltInAlertRulesTest {
   }
 
   @Test
-  void whatIsAnExceptionHasStepsOfItsOwn() {
+  void overridesHaveTheirOwnThresholds() {
     var rule = rule("LatencyHigh").withHold(Duration.ZERO);
     var own =
         Map.of(EvaluatorHarness.latency(0).labels(), List.of(new Step(Severity.CRITICAL, 0.5)));
@@ -258,7 +258,7 @@ class BuiltInAlertRulesTest {
   }
 
   @Test
-  void forPrometheusAHostsOwnProgramSaysWhereItIsRun() {
+  void prometheusRulesNameTheHostForHostCommands() {
     assertThat(PrometheusRules.yaml(BuiltInAlertRules.defaults()))
         .contains("vgs {{ $labels.vg }} # read-only; run it on host {{ $labels.host }}")
         .contains("diagnose {{ $labels.host }} # read-only\"")

@@ -30,7 +30,7 @@ class SilenceTest {
     "pool='', true",
     "pool!='', false"
   })
-  void aMatcherLooksAtOneLabel(String text, boolean matches) {
+  void matcherChecksOneLabel(String text, boolean matches) {
     var labels = Map.of("host", "db1", "lv", "test-7");
     assertThat(LabelMatcher.parse(text.replace('\'', '"')).matches(labels)).isEqualTo(matches);
   }
@@ -57,7 +57,7 @@ class SilenceTest {
         "a=~x{9}{9}",
         "a=~(?x)x"
       })
-  void whatIsNotAMatcherIsNamed(String text) {
+  void invalidMatcherIsReported(String text) {
     assertThatThrownBy(() -> LabelMatcher.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("invalid matcher '" + text + "'");
@@ -82,7 +82,7 @@ class SilenceTest {
     "'', images, web, images/web",
     "vg0, '', '', vg0"
   })
-  void aThingIsSilencedByWhatPeopleCallIt(String vg, String pool, String lv, String object) {
+  void objectIsSilencedByDisplayName(String vg, String pool, String lv, String object) {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", vg, "pool", pool, "lv", lv));
     var alert = Alert.initial("LatencyHigh", labels, NOW);
     assertThat(silence("object=" + object).covers(alert, Severity.WARNING, NOW)).isTrue();

@@ -178,7 +178,7 @@ class ConfigurationLoaderTest {
   }
 
   @Test
-  void aRemovedFileComesBack() throws IOException {
+  void removedFileIsRestored() throws IOException {
     write("monitors: {pollInterval: 5s}\n");
     reload();
     Files.delete(main);

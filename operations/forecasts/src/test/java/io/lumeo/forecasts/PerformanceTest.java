@@ -78,7 +78,7 @@ class PerformanceTest {
   }
 
   @Test
-  void aDeviceThatWasMadeAgainHasNoRates() {
+  void recreatedDeviceHasNoRates() {
     assertThat(DiskRates.between(counters(9), counters(1), Duration.ofSeconds(10))).isEmpty();
     var old = new DiskCounters(1L << 40, 0, 0, 0, 0, 0, 0, 0, 0);
     assertThat(DiskRates.between(old, counters(1), Duration.ofSeconds(10))).isEmpty();

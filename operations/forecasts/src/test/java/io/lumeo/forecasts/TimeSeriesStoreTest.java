@@ -149,7 +149,7 @@ class TimeSeriesStoreTest {
   }
 
   @Test
-  void aClockThatWasSetBackReplacesWhatItMeasuresAgain() {
+  void backwardClockJumpOverwritesOverlappingSamples() {
     pollMinutes(START, minute(60));
     samples.rollUp(minute(60));
     poll(minute(5), 1000);
@@ -196,7 +196,7 @@ class TimeSeriesStoreTest {
   }
 
   @Test
-  void aSeriesThatIsGoneForTwoYearsIsForgottenAndMayComeBack() {
+  void seriesExpiresAfterTwoIdleYearsAndCanBeRecreated() {
     samples.add(new MetricsPoll(START, Map.of(DATA, 1.0, METADATA, 2.0)));
     samples.flush();
     samples.rollUp(day(1));
@@ -211,7 +211,7 @@ class TimeSeriesStoreTest {
   }
 
   @Test
-  void aWindowIsReadAtTheFinestResolutionThatReachesBack() {
+  void windowIsReadAtFinestResolutionCoveringIt() {
     assertThat(SampleResolution.forRange(START, day(1))).isEqualTo(SampleResolution.MINUTE);
     assertThat(SampleResolution.forRange(START, day(2))).isEqualTo(SampleResolution.QUARTER_HOUR);
     assertThat(SampleResolution.forRange(START, day(20))).isEqualTo(SampleResolution.QUARTER_HOUR);

@@ -101,7 +101,7 @@ class CronDaylightSavingTest {
   }
 
   @Test
-  void aDayThatAnIslandSkipsIsMadeUpForAtTheStartOfTheNext() {
+  void runOnDaySkippedByTimeZoneFiresAtStartOfNextDay() {
     var apia = ZoneId.of("Pacific/Apia");
     assertThat(runs("30 2 * * *", apia, "2011-12-29T12:00:00Z", "2011-12-31T00:00:00Z"))
         .containsExactly(

@@ -82,7 +82,7 @@ class CronSyntaxTest {
           0 0 L 2 *            | 0 0 28,29 2 *
           0 0 * * */2          | 0 0 * * 0,2,4,6
           """)
-  void thereAreSeveralWaysToWriteOneThing(String one, String other) {
+  void alternativeSyntaxesAreEquivalent(String one, String other) {
     // Two years without 29 February: L is not the 28th in a leap year.
     assertThat(CronSchedule.parse(one).next(NEW_YEAR, ZoneOffset.UTC, 20).getFirst())
         .isEqualTo(CronSchedule.parse(other).next(NEW_YEAR, ZoneOffset.UTC, 20).getFirst());

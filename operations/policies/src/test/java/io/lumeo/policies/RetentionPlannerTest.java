@@ -114,7 +114,7 @@ class RetentionPlannerTest {
 
   /// Report 19: a machine was off for six months and its last snapshots were deleted for their age.
   @Test
-  void afterHalfAYearOffTheLastSnapshotsAreStillThere() {
+  void latestSnapshotsSurviveSixMonthsOfDowntime() {
     var before = daily(LocalDate.parse("2025-08-01"), 40);
     var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7));
     assertThat(RetentionPlanner.plan(before, policy, NOW).kept()).hasSize(7);

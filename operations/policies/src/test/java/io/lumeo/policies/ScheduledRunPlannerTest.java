@@ -47,7 +47,7 @@ class ScheduledRunPlannerTest {
 
   /// Report 26: what was missed while the machine was off is made up for, once.
   @Test
-  void ofSeveralMissedRunsTheNewestIsMadeUpForAndTheOthersAreAccountedFor() {
+  void newestMissedRunIsCaughtUpAndOthersAreRecorded() {
     var plan = plan(NIGHTLY, MONDAY, FRIDAY.plus(Duration.ofHours(7)));
     assertThat(run(plan)).isEqualTo(FRIDAY);
 

@@ -194,7 +194,7 @@ class SnapshotAdmissionCheckerTest {
   }
 
   @Test
-  void aThirdClassicSnapshotIsRefusedForWhatItCostsEachWrite() {
+  void thirdClassicSnapshotIsRejectedForWriteOverhead() {
     var group = new SpaceUsage(100 * GIB, 50 * GIB);
     var reserve = new SizeOrPercent.Percent(5);
     var limit = SnapshotAdmissionChecker.MAX_CLASSIC_PER_ORIGIN;

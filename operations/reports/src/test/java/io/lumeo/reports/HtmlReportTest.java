@@ -158,7 +158,7 @@ class HtmlReportTest {
   }
 
   @Test
-  void thereIsNoChartOfOneMoment() {
+  void singleSampleHasNoChart() {
     var growth = SampleReport.growth();
     var one = new PoolUsageTrend(1, growth.history().subList(0, 1), List.of(), 0, null, "low", "");
     assertThat(GrowthChart.of(one, ZoneId.of("UTC"), "x")).isEmpty();

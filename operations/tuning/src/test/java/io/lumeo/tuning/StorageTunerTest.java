@@ -121,7 +121,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void onOneDeviceThereIsNoStriping() throws StorageSystemException {
+  void singleDeviceIsNotStriped() throws StorageSystemException {
     var place = new ScratchLocation.EmptyDevices(List.of("/dev/sdc"), Optional.empty());
     assertThat(tuner().layout(place, LITTLE).results())
         .extracting(result -> result.parameters().get("layout"))
@@ -188,7 +188,7 @@ class StorageTunerTest {
   }
 
   @Test
-  void devicesThatAreTooSmallAreGivenBack() {
+  void tooSmallDevicesAreReleased() {
     host.vgFree = Long.toString(1 << 20);
     assertThatThrownBy(() -> tuner().chunkSize(DEVICES, CHUNKS, LITTLE))
         .isInstanceOf(StorageSystemException.OutOfSpace.class)

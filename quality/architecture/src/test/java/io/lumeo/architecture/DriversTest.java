@@ -29,7 +29,7 @@ class DriversTest {
   }
 
   @Test
-  void nobodyKnowsTheDriverOfOwnPools() {
+  void nothingDependsOnNativePoolDriver() {
     onlyKnownTo("pools.PoolStorageSystem", DRIVERS + "|benchmarks\\..*");
   }
 
@@ -52,7 +52,7 @@ class DriversTest {
   }
 
   @Test
-  void onlyWhoReadsOrOpensALocationKnowsItsKind() {
+  void onlyLocationParsersAndOpenersDependOnItsKind() {
     onlyKnownTo(
         "configuration.settings.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|DriverLocation)",
         DRIVERS + "|configuration.settings.(HostSettings|HostKeys)");

@@ -24,7 +24,7 @@ class TestSelectionTest {
   private static final List<String> ONLY_NIGHTLY = List.of("backup", "erasure");
 
   @Test
-  void everyCompatibilityTestSaysWhatItProvesAndEveryModuleIsProved() throws IOException {
+  void everyCompatibilityTestDeclaresCoverageAndEveryModuleIsCovered() throws IOException {
     var provable = new TreeSet<>(List.of("readme", "docs", "bin", "packaging"));
     modules().stream()
         .filter(module -> !module.startsWith("quality/"))
@@ -40,7 +40,7 @@ class TestSelectionTest {
   }
 
   @Test
-  void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
+  void nightlyOnlyTestsAreListed() throws IOException {
     var page = Files.readString(ProductionCode.ROOT.resolve("docs/design/testing.md"));
     var nightly = new ArrayList<String>();
     for (var module : modules()) {
@@ -60,7 +60,7 @@ class TestSelectionTest {
   }
 
   @Test
-  void aSourceAffectsItsModuleThoseThatUseItAndWhatProvesThem() {
+  void sourceAffectsItsModuleDependentsAndTheirTests() {
     assertThat(affectedBy("net/nbd/src/main/java/io/lumeo/nbd/server/NbdServer.java"))
         .contains("module net/nbd", "module app/rest", "module app/cli", "module app/server")
         .contains("test QemuReadsOurExportIT", "test MountIT")

@@ -11,14 +11,14 @@ class BenchmarkReportTest {
   private static final String UNKNOWN = "missed its target; the reason is not known yet";
 
   @Test
-  void whatWasMissedWithoutARemarkIsSaidSo() throws IOException {
+  void missedTargetWithoutRemarkIsFlagged() throws IOException {
     assertThat(page("a thing never remarked on", 0.5))
         .contains("**missed**")
         .contains("- **a thing never remarked on** " + UNKNOWN);
   }
 
   @Test
-  void whatWasMissedWithARemarkIsExplainedByIt() throws IOException {
+  void missedTargetIsExplainedByItsRemark() throws IOException {
     assertThat(page("256 KiB sequential read : qemu-nbd qcow2", 1.2))
         .contains("**missed**")
         .contains("- **256 KiB sequential**")
@@ -26,7 +26,7 @@ class BenchmarkReportTest {
   }
 
   @Test
-  void whatWasReachedNeedsNoRemark() throws IOException {
+  void metTargetNeedsNoRemark() throws IOException {
     assertThat(page("a thing never remarked on", 1.6))
         .contains("| reached |")
         .doesNotContain(UNKNOWN);

@@ -35,7 +35,7 @@ class AlertmanagerTakesOurAlertsIT {
   private final List<DeliveryAttempt> log = new ArrayList<>();
 
   @Test
-  void anAlertStandsThereUntilItIsOver() throws IOException {
+  void alertStaysActiveUntilResolved() throws IOException {
     try (var alertmanager = start();
         var database = StateDatabase.open(directory.resolve("state.db"))) {
       var channel =

@@ -45,7 +45,7 @@ class BucketBackupIT {
   @TempDir Path directory;
 
   @Test
-  void aSnapshotGoesThereAndComesBack() throws IOException, StorageSystemException {
+  void snapshotIsBackedUpAndRestored() throws IOException, StorageSystemException {
     try (var cluster = S3Cluster.start(directory)) {
       var about = Files.writeString(directory.resolve("about"), "makes the bucket");
       cluster.lumeo("client upload " + about + " backups/").expectSuccess();

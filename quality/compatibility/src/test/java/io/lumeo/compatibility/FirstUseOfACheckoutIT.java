@@ -92,7 +92,7 @@ class FirstUseOfACheckoutIT {
 
   /// Skips the AOT cache. The next test checks this checkout's cache, which is built the same way.
   @Test
-  void theRealMavenBuildsWhatServes() throws IOException {
+  void realMavenBuildsWorkingServer() throws IOException {
     var console = Path.of("app/console/node_modules"); // reuse the installed npm packages
     Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));
     var app = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
@@ -133,7 +133,7 @@ class FirstUseOfACheckoutIT {
   }
 
   @Test
-  void ofTwoFirstRunsAtOnceOneMakesTheCache() throws Exception {
+  void onlyOneOfTwoConcurrentFirstRunsCreatesCache() throws Exception {
     buildWithoutTraining();
     var trainings = scratch.resolve("trainings");
     var lumeo = counting();
@@ -157,7 +157,7 @@ class FirstUseOfACheckoutIT {
 
   /// The web console needs npm to be built; everything else does not need the console.
   @Test
-  void withoutNpmItIsBuiltWithoutTheConsoleAndSaysSo() throws IOException {
+  void buildWithoutNpmSkipsConsoleAndReportsIt() throws IOException {
     var build = checkout.resolve("app/console/build").toString();
     var withoutNpm = Files.createDirectory(scratch.resolve("without-npm"));
     for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "rm")) {
@@ -179,7 +179,7 @@ class FirstUseOfACheckoutIT {
   }
 
   @Test
-  void itIsBuiltAgainWhenASourceOfWhatItRunsHasChanged() throws IOException {
+  void rebuildsWhenRuntimeSourceChanges() throws IOException {
     buildWithoutTraining();
     touch(checkout.resolve("app/server"), "src/main");
     assertThat(counting().run("--version").expectSuccess().stdout()).startsWith("lumeo ");
@@ -200,7 +200,7 @@ class FirstUseOfACheckoutIT {
 
   /// Covers modules that the server may use in the future.
   @Test
-  void everyDirectoryOfModulesButTheTestsIsLookedAt() throws IOException {
+  void everyModuleDirectoryExceptTestsIsScanned() throws IOException {
     buildWithoutTraining();
     touch(checkout.resolve("app/server"), "src/main");
     counting().run("--version").expectSuccess();
@@ -223,7 +223,7 @@ class FirstUseOfACheckoutIT {
   }
 
   @Test
-  void aCacheThatCannotBeMadeIsSaidOnceAndMissedByNobody() throws IOException {
+  void cacheCreationFailureIsReportedOnceAndNotFatal() throws IOException {
     buildWithoutTraining();
 
     var first = lumeo().run("--version").expectSuccess();

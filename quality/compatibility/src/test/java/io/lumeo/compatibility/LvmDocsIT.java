@@ -29,7 +29,7 @@ class LvmDocsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lvm.md", "agent.md"})
-  void thePageDoesWhatItSays(String page) throws IOException {
+  void documentedExamplesWork(String page) throws IOException {
     var document = ExecutableDocPage.read(MANUAL.resolve(page));
     assertThat(document.steps()).hasSizeGreaterThan(8);
     writeConfiguration(Files.readString(document.file()));

@@ -76,7 +76,7 @@ class MigrationIT {
   }
 
   @Test
-  void fromLvmToCephAndBackWhileItIsWrittenTo() throws Exception {
+  void migratesFromLvmToCephAndBackDuringWrites() throws Exception {
     configure("{name: host, kind: lvm}");
     try (var guest = LvmGuest.boot(directory, 300)) {
       var shell = new HostShell(guest.rig, directory);
@@ -100,7 +100,7 @@ class MigrationIT {
           .as("the old one is inactive")
           .doesNotContain("vg-data");
 
-      moveBackWhileQemuWrites(shell);
+      migrateBackWhileQemuWrites(shell);
 
       assertThat(guest.output("sha256sum </dev/vg/data")).startsWith(sum(model));
       guest.shell("vgchange -q -an vg; vgchange -q -ay vg; e2fsck -fn /dev/vg/data");
@@ -111,7 +111,7 @@ class MigrationIT {
     }
   }
 
-  private void moveBackWhileQemuWrites(HostShell shell) throws Exception {
+  private void migrateBackWhileQemuWrites(HostShell shell) throws Exception {
     var socket = directory.resolve("qemu.sock");
     var stopped = new CountDownLatch(1);
     var writer = new FutureTask<>(() -> keepWriting(socket, stopped));
@@ -148,7 +148,7 @@ class MigrationIT {
   }
 
   @Test
-  void thereAndBackBetweenCephAndAPoolAndACluster() throws Exception {
+  void roundTripsBetweenCephPoolAndCluster() throws Exception {
     var pool = directory.resolve("pool");
     InProcessCli.run("pool", "create", "--dir", pool, "--data-size", "256M").expectSuccess();
     try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 3, 1)) {

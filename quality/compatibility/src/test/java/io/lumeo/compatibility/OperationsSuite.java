@@ -188,7 +188,7 @@ public abstract class OperationsSuite {
   // --- the suite
 
   @Test
-  void aSnapshotTellsWhoseItIsAndWhyItWasTaken() throws StorageSystemException {
+  void snapshotRecordsOwnerAndReason() throws StorageSystemException {
     var run = new PolicyRunKey("nightly", SCHEDULED);
     var origin = uuid("busy");
     var name = run.snapshotName("busy");
@@ -207,7 +207,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void retentionRemovesWhatItSaysAndNothingThatIsHeld() throws StorageSystemException {
+  void retentionRemovesListedSnapshotsAndRespectsHolds() throws StorageSystemException {
     var origin = uuid("busy");
     for (int hour = 0; hour < 3; hour++) {
       var run = new PolicyRunKey("hourly", SCHEDULED.plus(Duration.ofHours(hour)));
@@ -253,7 +253,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void whatWasRemovedComesBackUntilItsTimeIsOver() throws Exception {
+  void removedObjectIsRestorableUntilExpiry() throws Exception {
     place.write("kept");
     snapshot("quiet", "removed", tags());
     var uuid = uuid("removed");
@@ -271,7 +271,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void whatOthersMadeIsRemovedOnlyWhereTheSystemSaysSo() throws StorageSystemException {
+  void unmanagedObjectsAreRemovedOnlyIfSystemAllows() throws StorageSystemException {
     var foreign = volume("foreign");
     assertThatThrownBy(() -> plan(new Change.Purge(foreign.uuid()))).isInstanceOf(Refused.class);
     for (var change :
@@ -352,7 +352,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void aTrimGivesBlocksBack() throws Exception {
+  void trimReclaimsBlocks() throws Exception {
     place.writeAndDelete(24 * MIB);
     seen = null;
     var quiet = volume("quiet");
@@ -367,7 +367,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void aVolumeIsWhatItsSnapshotIsAfterARollbackAndNothingIsLostByIt() throws Exception {
+  void rollbackRestoresSnapshotContentWithoutDataLoss() throws Exception {
     place.write("before");
     snapshot("quiet", "good", tags());
     place.write("after");
@@ -418,7 +418,7 @@ public abstract class OperationsSuite {
   }
 
   @Test
-  void aSnapshotIsVerifiedAndGivesItsFilesBackWhereAHostSeesThem() throws Exception {
+  void snapshotIsVerifiedAndFilesAreRestoredWhereHostHasAccess() throws Exception {
     place.write("sentinel");
     snapshot("quiet", "looked-into", tags());
     place.write("later");

@@ -170,7 +170,7 @@ class PackagesIT {
 
   /// The runtime contains every Java module that a JAR requires.
   @Test
-  void theRuntimeHasWhatTheJarsAskOfJava() throws IOException {
+  void runtimeHasJavaModulesRequiredByJars() throws IOException {
     var home = Files.createDirectory(scratch.resolve("modules"));
     ExternalTool.named("tar")
         .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
@@ -308,7 +308,7 @@ class PackagesIT {
   /// Copying an image verifies every blob against its digest and every layer against the image
   /// configuration.
   @Test
-  void theImageIsWholeAndServesWithNoSystemAroundIt() throws IOException {
+  void imageIsSelfContainedAndServes() throws IOException {
     var copied = scratch.resolve("copied");
     ExternalTool.named("skopeo")
         .within(TestTimeouts.LONG_JOB)

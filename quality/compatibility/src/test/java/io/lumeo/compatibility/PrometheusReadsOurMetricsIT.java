@@ -65,7 +65,7 @@ class PrometheusReadsOurMetricsIT {
   /// Checks each panel query as a separate rule, because Grafana shows an invalid query as an empty
   /// panel.
   @Test
-  void everyPanelOfTheDashboardsAsksWhatPrometheusUnderstands() throws IOException {
+  void everyDashboardPanelHasValidPrometheusQuery() throws IOException {
     var file = JsonMapper.builder().build().createObjectNode();
     var group = file.putArray("groups").addObject().put("name", "panels");
     var rules = group.putArray("rules");
@@ -107,7 +107,7 @@ class PrometheusReadsOurMetricsIT {
   }
 
   @Test
-  void theLinterHasNothingToSayAboutTheMetrics() throws IOException {
+  void metricsPassLinter() throws IOException {
     page.update(everything(), Instant.now());
     var text = directory.resolve("metrics");
     Files.write(text, page.text(Instant.now()));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("readme")
 class ReadmeIT {
   @Test
-  void theReadmeDoesWhatItSays(@TempDir Path scratch) throws Exception {
+  void readmeExamplesWork(@TempDir Path scratch) throws Exception {
     var readme = ExecutableDocPage.read(RepositoryPaths.path(Path.of("README.md")));
     assertThat(readme.script()).contains("lumeo up");
     new DocPageRunner(scratch).run(readme);

@@ -50,7 +50,7 @@ class S3ClientsIT {
   }
 
   @Test
-  void theSdkDoesWhatItsKeyMayAndAFileIsAnObject() throws IOException {
+  void sdkHasPermissionsOfItsKeyAndFilesAreObjects() throws IOException {
     var administrator = cluster.key("all --role administrator");
     var revoked = cluster.key("old");
     assertThat(cluster.lumeo("access-key revoke old").expectExit(2).stderr()).contains("--yes");

@@ -17,7 +17,7 @@ class S3InTheManualIT {
   static final String PAGE_OF_COPIES = "buckets.md";
 
   @Test
-  void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
+  void documentedExamplesWork(@TempDir Path scratch) throws IOException, InterruptedException {
     run(PAGE, scratch);
   }
 

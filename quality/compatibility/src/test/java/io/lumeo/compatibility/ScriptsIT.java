@@ -84,7 +84,7 @@ class ScriptsIT {
   }
 
   @Test
-  void withoutAJdkOneLineSaysWhatToInstall() throws IOException {
+  void missingJdkPrintsOneLineInstallHint() throws IOException {
     jdk("root/usr/lib/jvm/java-21", "21.0.9+10");
     var outcome = run(installed(), root(), "--version").expectExit(1);
     assertThat(outcome.stderr()).isEqualTo(NO_JDK);
@@ -110,7 +110,7 @@ class ScriptsIT {
   }
 
   @Test
-  void whatJavaHomeNamesComesFirstIfItIsAJdk25() throws IOException {
+  void javaHomeTakesPrecedenceIfJdk25() throws IOException {
     var usual = jdk("root/usr/lib/jvm/temurin-25-jdk-amd64", "25.0.1+8");
     var chosen = jdk("chosen", "25.0.1+8");
     var old = jdk("old", "17.0.1+12");
@@ -158,7 +158,7 @@ class ScriptsIT {
   }
 
   @Test
-  void withoutMavenACheckoutSaysWhatToInstall() throws IOException {
+  void missingMavenPrintsInstallHint() throws IOException {
     jdk("root/opt/jdk-25", "25.0.1+8");
     var checkout = installed().getParent().getParent();
     var sources = Files.createDirectories(checkout.resolve("app/server/src"));
@@ -239,7 +239,7 @@ class ScriptsIT {
   /// The stub package manager installs empty programs. It records its calls and whether services
   /// may be started.
   @Test
-  void asRootACheckInstallsWhatIsMissingAndSaysWhat() throws IOException {
+  void checkAsRootInstallsAndListsMissingPackages() throws IOException {
     var script = dev();
     var policy = Files.createDirectories(scratch.resolve("root/usr/sbin")).resolve("policy-rc.d");
     var log = scratch.resolve("apt.log");
@@ -328,7 +328,7 @@ class ScriptsIT {
   }
 
   @Test
-  void aChangeIsWhatDiffersFromTheLastCommitThatPassedWhole() throws IOException {
+  void changesAreRelativeToLastFullyPassingCommit() throws IOException {
     var script = devInARepository();
     assertThat(run(script, javaHome(), "check", "--change").expectSuccess().stdout())
         .contains("checking everything")
@@ -378,7 +378,7 @@ class ScriptsIT {
   }
 
   @Test
-  void aCheckRefusesWhatItDoesNotUnderstand() throws IOException {
+  void checkRejectsUnknownArguments() throws IOException {
     var script = devInARepository();
     assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
         .contains("'nowhere' is not a commit");
@@ -410,7 +410,7 @@ class ScriptsIT {
   }
 
   @Test
-  void aKilledCheckDoesNotSayThatItPassed() throws IOException {
+  void killedCheckDoesNotReportSuccess() throws IOException {
     var script = devInARepository();
     program(programs.resolve("shellcheck"), "kill $PPID");
 
@@ -425,7 +425,7 @@ class ScriptsIT {
   }
 
   @Test
-  void theSummaryOfACheckNamesWhatFailed() throws IOException {
+  void checkSummaryListsFailures() throws IOException {
     var script = devInARepository();
     program(
         programs.resolve("mvn"),

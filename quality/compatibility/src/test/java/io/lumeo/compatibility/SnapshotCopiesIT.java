@@ -48,7 +48,7 @@ class SnapshotCopiesIT {
   @TempDir Path dir;
 
   @Test
-  void whatIsThereAlreadyIsNotTransferredAgain() throws IOException, StorageSystemException {
+  void existingDataIsNotTransferredAgain() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
           """

@@ -72,7 +72,7 @@ class TerminalIT {
   }
 
   @Test
-  void elsewhereAndForProgramsThereIsNone() {
+  void noProgressBarWithoutTerminalOrWithJsonOutput() {
     var outcome = lumeo("pool", "check").expectSuccess();
     assertThat(outcome.stderr()).isEmpty();
     assertThat(outcome.stdout()).startsWith("clean: 1 devices, ").hasLineCount(1);
@@ -81,7 +81,7 @@ class TerminalIT {
   }
 
   @Test
-  void onATerminalWhatDestroysIsAskedAbout() {
+  void destructiveCommandsPromptOnTerminal() {
     assertThat(onATerminal("volume", "delete", "v", "--now").expectExit(1).stdout())
         .contains("pool/v will be permanently deleted. Continue? [y/N] ")
         .contains("lumeo: nothing was changed");

@@ -27,7 +27,7 @@ class ClusterSpaceAccountingTest {
   }
 
   @Test
-  void theStrictProfileFreesOnlyWhatIsAcknowledgedAndChargesACloneAtOnce() throws IOException {
+  void strictProfileFreesOnlyAcknowledgedSpaceAndChargesClonesImmediately() throws IOException {
     example.inTheStrictProfile();
   }
 

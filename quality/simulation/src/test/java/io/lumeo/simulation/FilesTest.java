@@ -225,7 +225,7 @@ class FilesTest {
   }
 
   @Test
-  void aFileWhoseReplicasAreAllGoneSaysWhereTheyWere() throws ClusterException {
+  void fileWithAllReplicasLostReportsTheirLocations() throws ClusterException {
     put(ONE, "f", 10);
     var replicas =
         segmentOf(head("f").id()).slot().current().stream().map(ReplicaLocation::node).toList();

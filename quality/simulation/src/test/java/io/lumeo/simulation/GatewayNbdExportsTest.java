@@ -121,7 +121,7 @@ class GatewayNbdExportsTest {
   }
 
   @Test
-  void aDiscardGivesBackWholeBlocksAndLeavesTheEdges() throws Exception {
+  void discardFreesFullBlocksAndKeepsPartialOnes() throws Exception {
     beside(() -> {
       try (var volume = cluster.gateway("gateway-1").attach("data")) {
         var _ = write(volume, EXTENT - 2 * BLOCK, 4 * BLOCK, 1);
@@ -145,7 +145,7 @@ class GatewayNbdExportsTest {
   }
 
   @Test
-  void twoSnapshotsTellWhereTheyDiffer() throws Exception {
+  void reportsDifferencesBetweenTwoSnapshots() throws Exception {
     var volume = cluster.attach("gateway-1", "data");
     cluster.write(volume, 0, 2 * EXTENT, 1);
     cluster.snapshot("data", "monday");

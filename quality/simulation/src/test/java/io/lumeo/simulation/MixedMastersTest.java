@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /// Tests a leader while another master runs the previous version.
 class MixedMastersTest {
   @Test
-  void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
+  void onlyCommandsUnreadableByOlderMasterAreRejectedUntilUpgrade() throws IOException {
     var it = new ClusterScenario(new Random(1));
     var rule =
         new DirectoryRule(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
 class UpgradeModelTest {
   @Test
-  void volumesKeepTheirPromisesWhileVersionsAreMixed() throws IOException {
+  void volumeGuaranteesHoldWithMixedVersions() throws IOException {
     var one = Long.getLong("seed");
     if (one != null) {
       var trace = new SimulationTrace(true);

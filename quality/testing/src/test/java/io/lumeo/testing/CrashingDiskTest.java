@@ -18,7 +18,7 @@ class CrashingDiskTest {
   private static final int SIZE = 4 << 20;
 
   @Test
-  void whatWasFlushedSurvivesEveryCrash() throws IOException {
+  void flushedDataSurvivesEveryCrash() throws IOException {
     var disk = new CrashingDisk(SIZE);
     write(disk, 1000, 5000, 1);
     disk.flush();
@@ -93,7 +93,7 @@ class CrashingDiskTest {
   }
 
   @Test
-  void aWriteThatIsCutMayBeThereInPart() throws IOException {
+  void interruptedWriteMayPersistPartially() throws IOException {
     var disk = new CrashingDisk(SIZE, new SimulatedPowerSupply().cutAt(1));
     assertThatThrownBy(() -> write(disk, 0, 4096, 7)).isInstanceOf(PowerCutException.class);
     Set<Integer> kept = new HashSet<>();
@@ -116,7 +116,7 @@ class CrashingDiskTest {
   }
 
   @Test
-  void errorsAreInjectedWhereAsked() throws IOException {
+  void errorsAreInjectedWhereConfigured() throws IOException {
     var disk = new CrashingDisk(SIZE);
     disk.inject(DiskFault.atNth(DiskFault.Operation.WRITE, 2));
     write(disk, 0, 10, 1);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ExternalToolTest {
   @Test
-  void whatAProgramPrintsAndAnswersIsReported() {
+  void outputAndExitCodeAreReported() {
     var result =
         ExternalTool.named("sh")
             .with("GREETING", "hello")
@@ -32,14 +32,14 @@ class ExternalToolTest {
   }
 
   @Test
-  void aMissingProgramFailsTheTestWithWhatToInstall() {
+  void missingProgramFailsTestWithInstallHint() {
     assertThatThrownBy(() -> ExternalTool.named("no-such-program"))
         .isInstanceOf(AssertionError.class)
         .hasMessageStartingWith("no-such-program is missing; install the package");
   }
 
   @Test
-  void aProgramRunsBesideTheTest() {
+  void programRunsInBackground() {
     try (var background = ExternalTool.named("sh").start("-c", "echo up; sleep 1000")) {
       background.await(() -> background.output().equals("up\n"));
       assertThat(ProcessHandle.of(background.pid())).isPresent();

@@ -33,7 +33,7 @@ class ModelAsJsonTest {
         InspectionRequest.class,
         InspectionReport.class
       })
-  void itIsReadBackAsItWasWritten(Class<?> type) throws InvalidJsonException {
+  void modelRoundTrips(Class<?> type) throws InvalidJsonException {
     RecordSamples.assertRoundTrip(type);
   }
 

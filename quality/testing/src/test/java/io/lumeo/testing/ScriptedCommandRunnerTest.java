@@ -26,7 +26,7 @@ class ScriptedCommandRunnerTest {
   }
 
   @Test
-  void aReliableHostDoesWhatTheScriptDoes() throws Exception {
+  void reliableHostFollowsScript() throws Exception {
     var host = host();
     assertThat(host.run(COMMAND).stdout()).isEqualTo("a long answer");
     assertThat(host.executed()).containsExactly(COMMAND);
@@ -35,7 +35,7 @@ class ScriptedCommandRunnerTest {
   }
 
   @Test
-  void everyMishapHappensAsItSays() throws Exception {
+  void everyFaultIsInjectedAsSpecified() throws Exception {
     assertThat(only(InjectedFault.FAILS).run(COMMAND).exitCode()).isEqualTo(5);
     assertThat(only(InjectedFault.IS_KILLED).run(COMMAND).exitCode()).isEqualTo(137);
     assertFails(InjectedFault.IS_NOT_STARTED, HostCommandException.NotStarted.class);

@@ -37,7 +37,7 @@ class SeededTestTest {
   }
 
   @Test
-  void oneSeedOrAnotherNumberOfThemCanBeAskedFor() {
+  void seedAndSeedCountAreConfigurable() {
     assertThat(SeededTestExtension.seeds("a.B.c", 3, " 42", "100")).containsExactly(42L);
     assertThat(SeededTestExtension.seeds("a.B.c", 3, "", "100")).hasSize(100);
   }

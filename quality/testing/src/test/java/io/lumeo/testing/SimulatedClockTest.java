@@ -25,7 +25,7 @@ class SimulatedClockTest {
   }
 
   @Test
-  void whatAnActionSchedulesRunsWhenItIsDue() {
+  void taskScheduledByActionRunsWhenDue() {
     clock.schedule(Duration.ofSeconds(1), this::tick);
     clock.advance(Duration.ofSeconds(10));
     assertThat(ran).hasSize(10);
@@ -37,7 +37,7 @@ class SimulatedClockTest {
   }
 
   @Test
-  void whatIsCancelledDoesNotRun() {
+  void canceledTaskDoesNotRun() {
     var action = clock.schedule(Duration.ofSeconds(1), () -> ran.add("cancelled"));
     clock.schedule(Duration.ofSeconds(1), () -> ran.add("kept"));
     action.cancel();

@@ -355,7 +355,7 @@ class SnapshotCopierTest {
   }
 
   @Test
-  void aCopyWhoseSizeWasRoundedUpStillMatchesOnTheWayBack() throws StorageSystemException {
+  void copyWithRoundedUpSizeStillMatchesWhenCopiedBack() throws StorageSystemException {
     var monday = snapshot("monday");
     incompleteCopy(monday, 10 * GIB + 2 * MIB);
     var back =

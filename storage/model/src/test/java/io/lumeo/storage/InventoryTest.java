@@ -107,7 +107,7 @@ public class InventoryTest {
   }
 
   @Test
-  void aLaterPollReplacesOnlyWhatItMeasured() {
+  void laterPollReplacesOnlyMeasuredValues() {
     var full = new HealthStatus(HealthStatus.State.OUT_OF_SPACE, "it is full");
     var polled =
         INVENTORY.withUsage(

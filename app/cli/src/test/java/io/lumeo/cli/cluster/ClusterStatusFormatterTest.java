@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterStatusFormatterTest {
   @Test
-  void whatADatanodeThatIsDownHoldsWithoutExtentsIsCalledOld() {
+  void usageOfDownDatanodeWithoutExtentsIsShownAsStale() {
     assertThat(cells(NodeView.State.DOWN, 0)).contains("2 MiB of old replicas");
     assertThat(cells(NodeView.State.DOWN, 1)).doesNotContain("2 MiB of old replicas");
     assertThat(cells(NodeView.State.UP, 0)).doesNotContain("2 MiB of old replicas");

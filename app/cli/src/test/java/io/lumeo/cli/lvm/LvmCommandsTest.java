@@ -76,7 +76,7 @@ class LvmCommandsTest {
           snapshot rollback vg/home --to home-snap --no-safety | lvchange --addtag lumeo.origin=
           snapshot rollback vg/home@home-snap --consume --no-safety | lvconvert --merge -i 1 vg/home-snap
           """)
-  void aDryRunPrintsExactlyWhatWouldBeRun(String line, String commands) throws IOException {
+  void dryRunPrintsExactCommands(String line, String commands) throws IOException {
     var before = host.shape();
     var planned = lumeo.planned(line);
     var expected = List.of(commands.split(";", -1));
@@ -98,7 +98,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void aPlanForPeopleSaysWhatHoldsWhatIsRunAndWhatTakesItBack() {
+  void textPlanShowsPreconditionsCommandsAndUndo() {
     assertThat(lumeo.ok("volume rename vg/home house --dry-run"))
         .matches(
             "(?s)plan [0-9A-Z]{26} for local\n.*steps:\n  1\\. .*lvm lvrename .* vg home house\n"
@@ -132,7 +132,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void aMergeThatHasToWaitSaysForWhat() {
+  void deferredMergeReportsReason() {
     host.thin("mail-snap", "pool", 100).tagged("lumeo.managed").of("mail");
     assertThat(lumeo.ok("snapshot rollback vg/mail-snap --yes --safety mail-before-mail-snap"))
         .contains("pending: the merge into vg/mail waits until vg/mail is not in use");
@@ -140,7 +140,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void aClassicSnapshotsStoreIsExtendedFromWhatItIs() throws IOException {
+  void classicSnapshotStoreIsExtendedFromCurrentSize() throws IOException {
     host.classic("snap", "data", 11);
     assertThat(lumeo.planned("lvm snapshot extend vg/snap +20M"))
         .containsExactly("lvextend -l 16 vg/snap");
@@ -149,7 +149,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void whatIsRemovedGoesThroughTheTrash() throws IOException {
+  void removalUsesTrash() throws IOException {
     lumeo.fails(2, "use --yes", "volume delete vg/old --now");
     var declined = lumeo.answering("n", "volume", "delete", "vg/old", "--now");
     assertThat(declined.exitCode()).isEqualTo(1);
@@ -171,7 +171,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void whatIsInUseIsWaitedForWhenThatIsWanted() throws IOException {
+  void waitsForBusyVolumeOnRequest() throws IOException {
     var mail = host.named("mail");
     lumeo.fails(7, "in use", "lvm volume deactivate vg/mail");
     lookingAt(
@@ -185,7 +185,7 @@ class LvmCommandsTest {
 
   /// Another process opens the volume while the prompt is displayed.
   @Test
-  void whoWaitsIsAskedOnce() throws IOException {
+  void waitingUserIsPromptedOnce() throws IOException {
     var old = host.named("old");
     var removed =
         lookingAt(
@@ -224,14 +224,14 @@ class LvmCommandsTest {
   }
 
   @Test
-  void whatHasTakenItsTimeIsStoppedBetweenTwoSteps() throws IOException {
+  void timedOutPlanStopsBetweenSteps() throws IOException {
     var before = host.shape();
     lumeo.fails(9, "timed out", "volume resize vg/data +40M --timeout 0s");
     assertThat(host.shape()).isEqualTo(before);
   }
 
   @Test
-  void twoThingsOfOneNameInTheTrashAreToldApart() throws IOException {
+  void trashEntriesWithSameNameAreDistinguished() throws IOException {
     lumeo.ok("volume delete vg/old --yes");
     host.thick("old", 10).tagged("lumeo.managed");
     lumeo.ok("volume delete vg/old --yes");
@@ -242,7 +242,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void groupMetadataGoBackOnlyWhereThatIsSafe() {
+  void volumeGroupMetadataIsRestoredOnlyWhenSafe() {
     host.withBackup(directory.resolve("state/vgcfg/b.vg").toString());
     lumeo.fails(4, "thin pool", "lvm group restore vg --backup b.vg --yes");
     lumeo.fails(2, "--backup", "lvm group restore vg");
@@ -275,7 +275,7 @@ class LvmCommandsTest {
           2  | invalid duration                       | volume delete vg/old --keep-for long
           2  | unknown command 'snapsot'          | lvm snapsot create vg/data s
           """)
-  void whatCannotBeIsSaidInOneLine(int exitCode, String message, String line) {
+  void invalidRequestGivesOneLineError(int exitCode, String message, String line) {
     var before = host.shape();
     lumeo.fails(exitCode, message, line);
     assertThat(host.shape()).isEqualTo(before);
@@ -306,7 +306,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void whatTheHostIsCalledCannotPaintTheTerminal() {
+  void namesFromHostCannotInjectTerminalEscapes() {
     host.thick("evil", 10).tagged("\u001b]0;owned\u0007");
     assertThat(lumeo.ok("host show")).contains("?]0;owned?").doesNotContain("\u001b");
     assertThat(lumeo.ok("host show --output json")).doesNotContain("\u001b");
@@ -391,7 +391,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void aPlanThatWasBegunIsListedFinishedOrTakenBack() throws IOException {
+  void partialPlanIsListedResumedOrRolledBack() throws IOException {
     breakBefore("resize2fs", "volume resize vg/data +40M");
     var half = (Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst();
     var id = String.valueOf(half.get("id"));
@@ -451,7 +451,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void aChangeIsPlannedAnewWhenAnAgentWasFaster() {
+  void changeIsReplannedAfterConcurrentAgentChange() {
     var once = new HostFixture(directory, besideAnAgent(1));
     assertThat(once.ok("volume set vg/data --add-tag mine")).contains("vg/data");
     assertThat(host.shape()).contains("mine");
@@ -460,14 +460,14 @@ class LvmCommandsTest {
   }
 
   @Test
-  void whatAPersonHasAgreedToIsNotPlannedAnew() {
+  void confirmedPlanIsNotReplanned() {
     new HostFixture(directory, besideAnAgent(1))
         .fails(7, "plan again", "volume delete vg/old --now --yes");
     assertThat(host.shape()).contains("old").doesNotContain("lumeo-trash");
   }
 
   @Test
-  void anInterruptedPlanTakesBackWhatItDid() throws IOException {
+  void interruptedPlanRollsBack() throws IOException {
     host.beforeEachChange(arguments -> lumeo.stopped = true);
     lumeo.fails(1, "was stopped before it could", "volume delete vg/old --yes");
     host.beforeEachChange(arguments -> {});
@@ -476,7 +476,7 @@ class LvmCommandsTest {
   }
 
   @Test
-  void progressIsShownToPeopleOnly() {
+  void progressIsShownOnlyInteractively() {
     var shown = lumeo.answering("y", "volume", "rename", "vg/home", "house");
     assertThat(shown.err()).contains("\r", " %").endsWith("\r\u001b[K");
     var structured = lumeo.answering("y", "volume", "rename", "vg/house", "home", "-o", "json");
@@ -505,7 +505,7 @@ class LvmCommandsTest {
         "/run/lock/lvm/P_global:aux: open failed: Permission denied",
         "sudo: a password is required"
       })
-  void whoIsNotRootIsToldSoByTheExitCodeToo(String complaint) {
+  void nonRootUserGetsErrorAndExitCode(String complaint) {
     for (var line : List.of("host show", "volume create vg/new 1G")) {
       new HostFixture(directory, new Closed(complaint)).fails(8, "run as root", line);
     }

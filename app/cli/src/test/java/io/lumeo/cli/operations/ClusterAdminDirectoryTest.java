@@ -47,7 +47,7 @@ class ClusterAdminDirectoryTest {
   }
 
   @Test
-  void aCopyGoesToTheClusterAndMakesNoPoolBesideIt() {
+  void copyTargetsClusterAndCreatesNoLocalPool() {
     lumeo.ok("pool create --dir %s/home --data-size 16M".formatted(directory));
     lumeo.ok("volume create %s/home:photos 4M".formatted(directory));
     lumeo.ok("snapshot create %s/home:photos monday".formatted(directory));

@@ -34,7 +34,7 @@ class CommandAliasesTest {
   }
 
   @Test
-  void withoutAPoolListsTellPeopleHowToBegin() {
+  void listsWithoutPoolPrintGettingStartedHint() {
     for (var list : List.of("ls", "df", "status", "forecast")) {
       var outcome = lumeo.run(list);
       assertThat(outcome.exitCode()).as(list).isZero();
@@ -76,7 +76,7 @@ class CommandAliasesTest {
   }
 
   @Test
-  void wrongWordsNameTheRightCommand() {
+  void wrongCommandSuggestsCorrectOne() {
     lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
     lumeo.fails(2, "'lumeo volume export' shows", "volume attach photos");
@@ -86,7 +86,7 @@ class CommandAliasesTest {
   }
 
   @Test
-  void hostShowTakesASystemAndKeepsOwnTagsFromPeople() {
+  void hostShowAcceptsSystemAndHidesInternalTags() {
     makePhotos();
     lumeo.hasLvm = true;
     assertThat(lumeo.ok("host show local -o wide"))
@@ -96,7 +96,7 @@ class CommandAliasesTest {
   }
 
   @Test
-  void everyCommandTakesATimeAndWhatDestroysSaysWhichSnapshotThatIs() {
+  void commandsAcceptTimeAndDestructiveOnesNameResolvedSnapshot() {
     makePhotos();
     lumeo.ok("snapshot create photos monday");
     lumeo.ok("snapshot create photos tuesday");
@@ -129,7 +129,7 @@ class CommandAliasesTest {
   }
 
   @Test
-  void deletingThePolicysLastVolumeSaysSo() {
+  void deletingLastVolumeOfPolicyIsReported() {
     makePhotos();
     lumeo.ok("create mail 4M");
     lumeo.ok("policy add photos mail --hourly");

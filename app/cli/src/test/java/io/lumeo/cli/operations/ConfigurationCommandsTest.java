@@ -91,7 +91,7 @@ class ConfigurationCommandsTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsNamed() {
+  void missingFileIsNamed() {
     lumeo.fails(2, "(did you mean '--config other.yaml'?)", "config check other.yaml");
     lumeo.fails(3, "does not exist", "config check --config " + directory.resolve("other.yaml"));
     lumeo.environment.put("LUMEO_CONFIG", directory.resolve("third.yaml").toString());
@@ -99,7 +99,7 @@ class ConfigurationCommandsTest {
   }
 
   @Test
-  void versionsAreKeptComparedAndGoneBackTo() throws IOException {
+  void versionsAreStoredComparedAndRolledBack() throws IOException {
     assertThat(lumeo.json("config history")).isEqualTo(List.of());
     lumeo.fails(3, "the configuration history is empty", "config diff");
     lumeo.fails(3, "the configuration history is empty", "config rollback 1 --yes");
@@ -125,7 +125,7 @@ class ConfigurationCommandsTest {
   }
 
   @Test
-  void anAgentIsToldAndHeard() throws IOException {
+  void agentIsNotifiedAndItsResponseReported() throws IOException {
     var state = directory.resolve("state");
     Files.createDirectories(state);
     try (var database = StateDatabase.open(state.resolve("state.db"))) {
@@ -154,7 +154,7 @@ class ConfigurationCommandsTest {
   }
 
   @Test
-  void whatIsShownHidesItsSecrets() {
+  void showRedactsSecrets() {
     assertThat(lumeo.ok("config show")).contains("name: chat").doesNotContain("very-secret");
     assertThat(lumeo.ok("config schema")).startsWith("{\n").contains("json-schema.org");
   }

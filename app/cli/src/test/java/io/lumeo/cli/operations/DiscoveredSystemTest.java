@@ -98,7 +98,7 @@ class DiscoveredSystemTest {
   }
 
   @Test
-  void theDoctorNamesWhatItLeavesOut() throws IOException {
+  void doctorListsOmissions() throws IOException {
     configure("hosts: [{name: mine, kind: rack}, {name: db, kind: lvm, ssh: db1}]");
 
     assertThat(lumeo.run("doctor").out().lines())
@@ -148,7 +148,7 @@ class DiscoveredSystemTest {
   }
 
   @Test
-  void aConfigurationThatLacksItIsToldWhatToAdd() throws IOException {
+  void systemMissingFromConfigurationSuggestsEntry() throws IOException {
     var add = "policy add rack:upper/books --hourly --dry-run";
     var others = "{name: here, kind: lvm}, {name: far, kind: rack, room: cellar}";
     configure("hosts: [%s]".formatted(others));
@@ -163,7 +163,7 @@ class DiscoveredSystemTest {
   }
 
   @Test
-  void aPolicyForAWholePoolIsCalledAfterIt() throws IOException {
+  void poolWidePolicyIsNamedAfterPool() throws IOException {
     configure("hosts: [{name: rack, kind: rack}]");
 
     assertThat(lumeo.ok("policy add rack:upper/* --daily --dry-run")).contains("policy 'upper'");
@@ -179,13 +179,13 @@ class DiscoveredSystemTest {
   }
 
   @Test
-  void anExactListSaysWhatVolumesHold() {
+  void exactListShowsVolumeUsage() {
     assertThat(lumeo.ok("volume list rack:")).containsPattern("512 MiB +- ");
     assertThat(lumeo.ok("volume list rack: --exact")).containsPattern("512 MiB +\\d");
   }
 
   @Test
-  void anOriginIsToldFromItsNamesake() {
+  void originIsDistinguishedFromVolumeWithSameName() {
     lumeo.ok("volume create rack:lower/maps 8M");
     lumeo.ok("snapshot create rack:upper/books base");
     lumeo.ok("snapshot create rack:lower/maps base");

@@ -114,7 +114,7 @@ class ForecastCommandTest {
   }
 
   @Test
-  void oneObjectIsToldWithItsThresholdsAndHowTheyWereFound() throws IOException {
+  void singleObjectShowsThresholdsAndTheirDerivation() throws IOException {
     assertThat(lumeo.ok("forecast vg/pool"))
         .contains("straight line fitted to 39 d", "the backtest error was", "Confidence: high.")
         .containsPattern("warning +80 % +2026-03-\\d\\d +2026-03-2\\d +2026")
@@ -148,7 +148,7 @@ class ForecastCommandTest {
 
   /// 400 of 800 MiB are used, growing by 10 MiB a day.
   @Test
-  void whatHasToBeBoughtIsSaidForSoManyMonths() throws IOException {
+  void reportsCapacityToBuyForGivenMonths() throws IOException {
     assertThat(lumeo.ok("forecast --months 6"))
         .containsPattern("HOST +GROUP +HAS +NEEDS +MISSING +NO FORECAST")
         .containsPattern("here +vg ");
@@ -165,7 +165,7 @@ class ForecastCommandTest {
 
   /// The write rate grows by 30 IOPS a day, and the limit is 1,000 IOPS.
   @Test
-  void theLoadOfAVolumeIsComparedWithWhatItsKindCouldDo() throws IOException {
+  void volumeLoadIsComparedWithCapabilityOfItsType() throws IOException {
     lumeo.fails(3, "run 'lumeo tune layout' once on the host", "forecast --load");
     var writes = new SeriesKey("here", uuid("volumes", "home"), SeriesMetric.WRITE_IOPS);
     var polls = new ArrayList<MetricsPoll>();

@@ -115,7 +115,7 @@ class ListCommandsTest {
   }
 
   @Test
-  void whatDeletingWouldFreeIsCountedOnDemandAndThenShownWithItsAge() {
+  void reclaimableSpaceIsComputedOnDemandAndShownWithAge() {
     assertThat(lumeo.ok("volume list")).containsPattern("photos +volume +1 GiB +192 KiB +- +never");
     assertThat(lumeo.ok("volume list photos --exact")).containsPattern("192 KiB +64 KiB +now");
     lumeo.now = lumeo.now.plusSeconds(20);
@@ -166,7 +166,7 @@ class ListCommandsTest {
   }
 
   @Test
-  void nearMissesNameWhatWasMeant() {
+  void typosGetSuggestions() {
     lumeo.fails(3, "not a volume; delete it with: lumeo snapshot delete monday", "rm monday");
     lumeo.fails(2, "did you mean '--file note'?", "snapshot restore photos@monday note");
   }
@@ -198,7 +198,7 @@ class ListCommandsTest {
   }
 
   @Test
-  void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent()
+  void reportCoversAllOrOneSystemAndWarnsWithoutAgent()
       throws IOException, InterruptedException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
@@ -222,7 +222,7 @@ class ListCommandsTest {
   }
 
   @Test
-  void alertsThatNoAgentKeepsCurrentSaySo() throws IOException {
+  void alertsAreFlaggedAsStaleWithoutAgent() throws IOException {
     var command = "alerts list --config " + directory.resolve("lumeo.yaml");
     var settings =
         new AlertSettings(

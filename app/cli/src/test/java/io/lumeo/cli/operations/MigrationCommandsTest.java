@@ -120,7 +120,7 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void aVolumeMovesAndComesBackWithOnlyTheDifference() throws IOException {
+  void volumeMigratesAndMigratesBackIncrementally() throws IOException {
     write("old", 0, 1);
     write("old", 1, 2);
     assertThat(stepwise("migration start old:photos new"))
@@ -148,7 +148,7 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void aStartSaysItsStepsWithoutATerminalToo() {
+  void startPrintsStepsWithoutTerminal() {
     var started = lumeo.run("migration", "start", "old:photos", "new", "--output", "json");
 
     assertThat(started.err())
@@ -176,7 +176,7 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void aVolumeDoesNotMoveBackBeforeItsArrivalIsFinished() throws IOException {
+  void reverseMigrationRequiresFinishedMigration() throws IOException {
     Files.delete(directory.resolve("lumeo.yaml"));
     stepwise("migration start %1$s/old:photos %1$s/new".formatted(directory));
     Path policies;
@@ -210,7 +210,7 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void whatCouldNotEndIsNotBegun() {
+  void migrationThatCannotCompleteIsNotStarted() {
     lumeo.fails(
         3, "if you meant a directory, write ./elsewhere", "migration start old:photos elsewhere");
     lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(directory));
@@ -226,7 +226,7 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void cancellingAsksAndLeavesOnlyTheVolume() {
+  void cancelPromptsAndLeavesOnlyTheVolume() {
     stepwise("migration start old:photos new");
     lumeo.fails(4, "already being migrated to new:photos", "migration start old:photos here");
     assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");

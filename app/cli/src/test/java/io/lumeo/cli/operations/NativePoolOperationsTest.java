@@ -136,7 +136,7 @@ class NativePoolOperationsTest {
 
   /// Commands are audited even when the pool is offline.
   @Test
-  void whatIsDoneByHandIsInTheRecord() throws IOException {
+  void manualChangesAreAudited() throws IOException {
     lumeo.ok("volume resize web 128M --dir " + pool);
     lumeo.ok("snapshot create web monday --dir " + pool);
     lumeo.ok("volume delete scratch --yes --dir " + pool);
@@ -187,7 +187,7 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void theForecastDoesNotAdviseGrowingWhatIsNearlyEmpty() throws IOException {
+  void forecastDoesNotAdviseExtendingNearlyEmptyStorage() throws IOException {
     assertThat(lumeo.ok("forecast --host images"))
         .contains("metadata")
         .doesNotContain("To add space");
@@ -196,7 +196,7 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void whatCannotBeRecordedIsNotDone() throws IOException {
+  void changeIsRejectedIfAuditFails() throws IOException {
     Files.deleteIfExists(directory.resolve("audit.jsonl"));
     Files.createDirectory(directory.resolve("audit.jsonl"));
 
@@ -248,7 +248,7 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void aPolicyMakesItsSnapshotAndRetentionSaysWhyItStays() throws IOException {
+  void policyCreatesSnapshotAndRetentionExplainsKeepingIt() throws IOException {
     write(0, 4, 7);
     assertThat(lumeo.ok("policy run nightly --dry-run"))
         .containsPattern("images +pool/web +dry-run +would ");
@@ -286,7 +286,7 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void aTrimGivesBlocksOfZeroesBack() throws IOException {
+  void trimReclaimsZeroBlocks() throws IOException {
     write(0, 8, 7);
     write(0, 8, 0);
     assertThat(lumeo.ok("trim weekly"))
@@ -295,7 +295,7 @@ class NativePoolOperationsTest {
   }
 
   @Test
-  void whatMayBeMountedIsNeitherRestoredInPlaceNorUsedUp() throws IOException {
+  void possiblyMountedVolumeIsNotRestoredInPlaceOrConsumed() throws IOException {
     lumeo.ok("snapshot create images:web@old");
     var record = Files.createDirectory(pool.resolve("mounts")).resolve("web.json");
     Files.writeString(record, "unreadable");

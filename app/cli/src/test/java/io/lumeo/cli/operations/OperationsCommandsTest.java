@@ -193,7 +193,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void aPolicyThatSelectsNothingSaysSo() throws IOException {
+  void emptyPolicySelectionIsReported() throws IOException {
     assertThat(lumeo.ok("policy list")).containsPattern("Europe/Berlin +- +2026");
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("name: home\n", "name: hmoe\n"));
@@ -203,7 +203,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whatIsSecretInAHookIsNotRecorded() throws IOException {
+  void hookSecretsAreNotRecorded() throws IOException {
     var ping = directory.resolve("homes.ping");
     Files.writeString(ping, "https://ping.example/s3cret\n");
     Files.setPosixFilePermissions(ping, PosixFilePermissions.fromString("rw-------"));
@@ -222,7 +222,7 @@ class OperationsCommandsTest {
 
   /// Keeps the state database and the audit log open, as a running agent does.
   @Test
-  void besideAnAgentWhatIsDoneByHandIsInItsRecord() throws IOException {
+  void manualChangesAppearInRunningAgentsAuditLog() throws IOException {
     Files.createDirectories(directory.resolve("state"));
     try (var agent = StateDatabase.open(state());
         var record =
@@ -256,7 +256,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whatIsChangedByHandIsRecorded() throws IOException {
+  void manualChangesAreAudited() throws IOException {
     lumeo.ok("volume rename vg/mail post --dry-run");
     assertThat(lumeo.json("audit list")).isEqualTo(List.of());
     lumeo.environment.put("SUDO_USER", "anna");
@@ -272,7 +272,7 @@ class OperationsCommandsTest {
 
   /// Manual snapshots are tagged like policy snapshots once an agent has initialized the state.
   @Test
-  void whatIsMadeByHandNamesItsInstallation() throws Exception {
+  void manuallyCreatedObjectsRecordInstallation() throws Exception {
     var around = lumeo.surroundings();
     var parts =
         new Agent.Dependencies(
@@ -291,7 +291,7 @@ class OperationsCommandsTest {
 
   /// The auto-extend rule allows the pool to use the whole 7.8 GiB volume group.
   @Test
-  void aPoolThatPromisesTooMuchIsToldOfOrLeftAlone() throws IOException {
+  void overcommittedPoolIsReportedOrSkipped() throws IOException {
     assertThat(lumeo.ok("volume create vg/pool/small 100M")).doesNotContain("warning");
     assertThat(lumeo.ok("volume create vg/pool/big 20G"))
         .contains("warning: the pool's volumes could grow to");
@@ -353,7 +353,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whatAPolicyHasLeftIsDeletedWhenItIsNamed() throws IOException {
+  void leftoverPolicySnapshotsAreDeletedWhenNamed() throws IOException {
     host.thin("home-old", "pool", 100)
         .tagged("lumeo.managed", "lumeo.policy=gone", "lumeo.scheduled=1772000000", "lumeo.of=h")
         .of("home");
@@ -381,7 +381,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void growthByHandForeseesWhatTheAgentHasMeasured() throws IOException {
+  void manualExtensionForecastsFromAgentMetrics() throws IOException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file, Files.readString(file).replace("step: 20%", "step: 20%\n    leadTime: 1d"));
@@ -420,7 +420,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void trimsSayWhatTheyGaveBack() throws IOException {
+  void trimsReportReclaimedSpace() throws IOException {
     assertThat(lumeo.ok("trim --dry-run")).containsPattern("here +vg/mail +dry-run +");
     host.fill("mail", "50.00");
     host.beforeEachChange(arguments -> {
@@ -462,7 +462,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void filesOfASnapshotAreAskedForAndRecorded() throws IOException {
+  void snapshotFilesAreRequestedAndAudited() throws IOException {
     assertThat(
             lumeo.ok(
                 "snapshot restore vg/home-snap --file /etc/hosts --to %s --dry-run"
@@ -472,7 +472,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whatCannotBeLookedIntoIsNotCalledDamaged() throws IOException {
+  void uninspectableSnapshotIsNotReportedAsDamaged() throws IOException {
     for (var type : List.of("ntfs", "crypto_LUKS")) {
       host.find("home-snap").orElseThrow().with(type, "");
       var outcome = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/boot.ini");
@@ -529,7 +529,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void aTargetThatCannotHoldCopiesIsRefusedWithWhatToDo() {
+  void unsuitableCopyTargetIsRejectedWithHint() {
     var copy = "snapshot copy home@home-snap";
     lumeo.fails(2, "TARGET", copy);
     lumeo.fails(3, "write ./backup; if you meant an SSH host, write 'backup:'", copy + " backup");
@@ -560,7 +560,7 @@ class OperationsCommandsTest {
   /// Pools without a rule are advised to use LVM's auto-extend. Here that would disable Lumeo's
   /// own.
   @Test
-  void theDoctorKnowsWhatLumeoExtends() throws IOException {
+  void doctorAccountsForAutoExtend() throws IOException {
     host.thin("much", "pool", 4000);
     assertThat(lumeo.run("doctor", "--config", "none").out())
         .contains("lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-by 20 --config none");
@@ -583,7 +583,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whatNeedsMeasurementsSaysSo() throws IOException {
+  void missingMeasurementsAreReported() throws IOException {
     expectNothingMeasured();
     // The state file now exists, but still has no samples.
     lumeo.ok("config apply");
@@ -626,7 +626,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void aSilenceIsEndedByWhatItIsFor() throws IOException {
+  void silenceIsEndedByItsTarget() throws IOException {
     lumeo.fails(3, "no silences were added", "alerts unsilence --on here");
     lumeo.ok("alerts silence --for 2h --on here --reason moving");
     lumeo.ok("alerts silence --for 3h --on here --reason still-moving");
@@ -656,7 +656,7 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void whoHasNoConfigurationIsToldHowToBeginOne() throws IOException {
+  void missingConfigurationPrintsSetupHint() throws IOException {
     var first = directory.resolve("first.yaml");
     var enough = "hosts: [{name: here, kind: lvm}]";
     lumeo.fails(3, "'%s' and see".formatted(enough), "config check --config " + first);

@@ -60,7 +60,7 @@ class PolicyEditingTest {
   }
 
   @Test
-  void aRenameSaysHowAPolicyGetsItsVolumeBack() {
+  void renameExplainsHowToKeepVolumeInPolicy() {
     lumeo.ok("volume create mail 8M");
     lumeo.ok("policy add photos mail db-* --hourly");
     lumeo.ok("policy add p* --daily --name pattern");

@@ -83,7 +83,7 @@ class StateBackupCommandsTest {
   }
 
   @Test
-  void whatWasBackedUpIsThereAgainAndWhatWasInTheWayToo() throws IOException {
+  void restoreRecoversBackupAndKeepsReplacedState() throws IOException {
     note("before");
     assertThat(lumeo.ok("state backup " + archive)).contains("files backed up to " + archive);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(archive)))
@@ -119,7 +119,7 @@ class StateBackupCommandsTest {
   }
 
   @Test
-  void nothingIsReplacedByWhatIsNotWholeOrWhileSomeoneUsesIt() throws IOException {
+  void restoreRejectsIncompleteBackupOrStateInUse() throws IOException {
     note("before");
     lumeo.ok("state backup " + archive);
     lumeo.fails(11, "already exists", "state backup " + archive);
@@ -140,7 +140,7 @@ class StateBackupCommandsTest {
 
   /// Moving from a file to PostgreSQL takes one setting. Every other move uses backup and restore.
   @Test
-  void aBackupIsRestoredToWhereTheConfigurationOfNowSays() throws IOException {
+  void backupIsRestoredToCurrentlyConfiguredLocation() throws IOException {
     note("before");
     lumeo.ok("state backup " + archive);
     var main = directory.resolve("lumeo.yaml");

@@ -73,7 +73,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void allSystemsAreListedOnceWithPrefixesThatLeadBack()
+  void allSystemsAreListedOnceWithResolvablePrefixes()
       throws StorageSystemException, IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();

@@ -118,7 +118,7 @@ class UnconfiguredWorkflowsTest {
   }
 
   @Test
-  void oneFileComesBackFromYesterday() {
+  void restoresOneFileFromYesterday() {
     lumeo.environment.remove("PWD");
     lumeo.now = Instant.parse("2026-03-04T12:00:00Z");
     host.thin("photos", "pool", 100).with("ext4", "");
@@ -148,7 +148,7 @@ class UnconfiguredWorkflowsTest {
   }
 
   @Test
-  void oneFileComesBackFromAPoolThatNobodyServes() {
+  void restoresOneFileFromOfflinePool() {
     assertThat(lumeo.ok("snapshot restore photos@latest --file note"))
         .contains("copied to /var/admin/restored-monday/note");
     assertThat(attached.join().getParent()).doesNotExist();
@@ -156,12 +156,12 @@ class UnconfiguredWorkflowsTest {
   }
 
   @Test
-  void pruningWithoutAPolicySaysWhatToDo() {
+  void pruningWithoutPolicyPrintsHint() {
     lumeo.fails(3, "create one with 'lumeo policy add'", "snapshot prune --yes");
   }
 
   @Test
-  void aCopyToADirectoryMakesAPoolAndTheNextTransfersTheDifference() throws IOException {
+  void copyToDirectoryCreatesPoolAndNextCopyIsIncremental() throws IOException {
     var backup = directory.resolve("backup");
     assertThat(lumeo.ok("snapshot copy photos@monday " + backup + " --dry-run"))
         .contains("would create a pool");

@@ -126,7 +126,7 @@ class DatanodeCommandTest {
   }
 
   @Test
-  void aLatePrepareDoesNotBringBackWhatWasDeleted() {
+  void latePrepareDoesNotRecreateDeletedReplica() {
     node.write(first(1, 1), 1);
     node.tell(new DeleteReplicas(5, List.of(1L, 2L)));
     for (var wait : List.of(Duration.ZERO, Duration.ofMinutes(15))) {
@@ -160,7 +160,7 @@ class DatanodeCommandTest {
   }
 
   @Test
-  void reportsListWhatChangedSinceAVersionInPages() {
+  void reportsPaginateChangesSinceVersion() {
     LongStream.rangeClosed(1, 4).forEach(pid -> node.write(first(pid, 1)));
     var before = node.status();
     long life = before.incarnation();
@@ -217,7 +217,7 @@ class DatanodeCommandTest {
   }
 
   @Test
-  void aDatanodeIsAskedThroughAnother() {
+  void datanodeIsQueriedThroughAnother() {
     var other = rig.node("b");
     node.tell(new Ping("b"));
     other.kill();

@@ -96,7 +96,7 @@ class DatanodeDiskTest {
   }
 
   @Test
-  void aDiskThatComesBackDoesNotReplaceANewerCopy() throws IOException {
+  void returningDiskDoesNotReplaceNewerReplica() throws IOException {
     var node = twoDisks(rig);
     node.write(first(1, 1), 1);
     rig.node("b").write(first(1, 2), 2);

@@ -202,7 +202,7 @@ class DatanodeResyncTest {
   }
 
   @Test
-  void aLimitThatIsRaisedOrLiftedHoldsNoSyncBack() {
+  void raisedOrRemovedLimitDoesNotDelayResync() {
     for (long pid = 1; pid <= 2; pid++) {
       a.write(first(pid, 1), IntStream.rangeClosed(1, 16).toArray());
       var crawling = new Resync(pid, 2, 1, ResyncMode.FINAL, 1, 0, true, false, List.of("a"), 1);

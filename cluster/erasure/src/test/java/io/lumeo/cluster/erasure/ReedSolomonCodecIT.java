@@ -37,7 +37,7 @@ class ReedSolomonCodecIT extends ReedSolomonCodecTest {
   @ParameterizedTest
   @CsvSource({"6,3", "200,56"})
   @SuppressWarnings("restricted")
-  void theMatrixIsTheOneThatIsaLMakes(int data, int parity) throws Throwable {
+  void matrixMatchesIsaL(int data, int parity) throws Throwable {
     try (var arena = Arena.ofConfined()) {
       var theirs = arena.allocate((long) (data + parity) * data);
       Linker.nativeLinker()

@@ -62,7 +62,7 @@ class SegmentReaderTest {
   }
 
   @Test
-  void anUnreachableReplicaIsNotCountedAsDamagedAndIsAskedLast() {
+  void unreachableReplicaIsNotCountedAsDamagedAndIsTriedLast() {
     var read = reader.read(chunk);
     assertThat(network.pending()).containsExactly("a");
     network.next().fail(Code.UNREACHABLE);

@@ -30,7 +30,7 @@ class HedgedReplicaReadTest {
   }
 
   @Test
-  void dataIsDamagedIfEveryReplicaSaysSo() {
+  void dataIsDamagedIfEveryReplicaReportsDamage() {
     gateway.network.next().fail(Code.DAMAGED);
     gateway.network.next().fail(Code.DAMAGED);
     assertThat(errorOf(result)).isEqualTo(Code.DAMAGED);

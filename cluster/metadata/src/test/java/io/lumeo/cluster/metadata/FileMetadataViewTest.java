@@ -126,7 +126,7 @@ class FileMetadataViewTest {
   }
 
   @Test
-  void aDeletedFileComesBackOnlyWhenItIsRestored() {
+  void deletedFileReappearsOnlyWhenRestored() {
     rule("", DirectoryRule.FOREVER, Duration.ZERO);
     long first = put("f");
     long second = put("f");

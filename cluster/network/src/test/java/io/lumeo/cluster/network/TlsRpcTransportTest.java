@@ -115,7 +115,7 @@ class TlsRpcTransportTest {
   }
 
   @Test
-  void callsFailWhenTheServerStopsAndWorkWhenItIsBack() throws IOException {
+  void callsFailWhenServerStopsAndSucceedAfterRestart() throws IOException {
     var credentials = nodes.enroll(Role.DATANODE, "d1");
     var arrived = new CompletableFuture<Ack>();
     var server =
@@ -143,7 +143,7 @@ class TlsRpcTransportTest {
   }
 
   @Test
-  void aRoleSendsOnlyWhatItMay() throws IOException {
+  void roleSendsOnlyPermittedRequests() throws IOException {
     var address = nodes.serve(Role.DATANODE, "d1", AGREES);
     var delete = new DatanodeRequest.DeleteReplicas(1, List.of(1L));
 

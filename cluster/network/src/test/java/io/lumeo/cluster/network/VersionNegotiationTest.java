@@ -103,7 +103,7 @@ class VersionNegotiationTest {
   }
 
   @Test
-  void aCallerIsToldWhyAMuchLaterVersionRefusesIt() throws IOException {
+  void muchNewerVersionRejectsCallerWithReason() throws IOException {
     var reply = askAsFirstVersion(serve(new SoftwareVersion("9.9", new ProtocolVersion(1, 3))));
 
     assertThatThrownBy(() -> RpcMessageCodec.reply(reply, STATUS))

@@ -24,7 +24,7 @@ class JournaledExtentStoreIT {
   }
 
   @Test
-  void aFullFileSystemIsSurvivedAndWhatIsDeletedComesBack() throws IOException {
+  void survivesFullFileSystemAndReclaimsDeletedSpace() throws IOException {
     try (var disk = SmallTmpfs.mount(dir, 64)) {
       try (var store = open(4096)) {
         for (long pid = 1; pid <= 30; pid++) {

@@ -30,7 +30,7 @@ class JournaledExtentStoreTest {
   }
 
   @Test
-  void aSparseCopyGetsItsReservedSpaceBack(@TempDir Path copy) throws Exception {
+  void sparseCopyRegainsReservedSpace(@TempDir Path copy) throws Exception {
     try (var store = open(64)) {
       store.create(1, 0, HEADER);
       store.zero(1, 0, 3 * BLOCK, false);

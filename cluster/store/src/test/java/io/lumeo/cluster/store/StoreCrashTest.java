@@ -151,7 +151,7 @@ class StoreCrashTest {
   }
 
   @Test
-  void twoTornEntriesDoNotMakeAWholeOne() throws IOException {
+  void twoTornEntriesDoNotFormAValidOne() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     try (var store = disks.open()) {
       store.create(1, 0, HEADER);

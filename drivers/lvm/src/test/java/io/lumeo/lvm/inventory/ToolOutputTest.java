@@ -270,7 +270,7 @@ class ToolOutputTest {
   }
 
   @Test
-  void aLabelThatLooksLikeAnotherDeviceIsNotBelieved() throws StorageSystemException {
+  void labelImitatingAnotherDeviceIsNotTrusted() throws StorageSystemException {
     var a = new SizeQuery("ext4", "/dev/a", false);
     var b = new SizeQuery("ext4", "/dev/b", false);
     var forged = "/dev/a\nFilesystem volume name:   x\n" + dump("/dev/b", 1) + dump("", 10);

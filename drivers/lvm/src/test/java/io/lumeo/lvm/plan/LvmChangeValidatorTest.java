@@ -720,7 +720,7 @@ class LvmChangeValidatorTest {
         "add a device of at least",
         h -> extend(h.thick("a", 10).with("ext4", "/a"), 8000 * MIB));
     guard(
-        "whatIsToLieInOnePieceIsNotExtendedOverAnother",
+        "contiguousVolumeIsNotExtendedPastAnother",
         OutOfSpace.class,
         "only 20 MiB of the required 40 MiB",
         h -> {

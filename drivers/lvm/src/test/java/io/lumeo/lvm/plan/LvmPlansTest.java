@@ -134,7 +134,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aSnapshotTakesFiveCommandsWhereThereAreNoPools() throws StorageSystemException {
+  void snapshotTakesFiveCommandsWithoutPools() throws StorageSystemException {
     var data = host.thick("data", 50);
     programsOf(snapshot(data, "first"));
     assertThat(programsOf(snapshot(data, "second")))
@@ -279,7 +279,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aThinSnapshotHasNoSizeAndSaysWhetherItIsSkipped() throws StorageSystemException {
+  void thinSnapshotHasNoSizeAndExplicitActivationSkip() throws StorageSystemException {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var inactive = system.plan(new Change.CreateSnapshot(home.uuid, "s", null, false, true, NONE));
@@ -326,7 +326,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void onlyTheVolumeGrowsWhenThatIsAskedFor() throws StorageSystemException {
+  void onlyVolumeIsExtendedOnRequest() throws StorageSystemException {
     var luks = host.thick("luks", 10).with("crypto_LUKS", "");
     var plan = system.plan(new Change.ExtendVolume(luks.uuid, 80 * MIB, FileSystemResize.LEAVE));
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/luks");
@@ -668,7 +668,7 @@ class LvmPlansTest {
   }
 
   @Test
-  void aGroupWithoutThinPoolsGoesBackToItsBackup() throws StorageSystemException {
+  void volumeGroupWithoutThinPoolsIsRestoredFromBackup() throws StorageSystemException {
     var data = host.thick("data", 10);
     data.active = false;
     var text = host.backupText();

@@ -170,7 +170,7 @@ class MetadataRecoveryIT {
   }
 
   @Test
-  void deletedVolumesDoNotComeBack() throws IOException {
+  void deletedVolumesDoNotReappear() throws IOException {
     try (var volumes = ThinVolumeManager.open(files, null)) {
       for (var name : List.of("monday", "db", "logs")) {
         volumes.delete(name, PoolProgressMonitor.NONE);

@@ -119,7 +119,7 @@ class NeedsCheckScenariosTest {
   }
 
   @Test
-  void aRollBackThatCannotBeCommittedLeavesContentAndSizeAsTheyWere() throws IOException {
+  void failedRollbackCommitLeavesContentAndSizeUnchanged() throws IOException {
     var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));

@@ -786,7 +786,7 @@ class ThinVolumeManagerTest {
   }
 
   @Test
-  void idsAreReusedOnlyWhenThereAreNoOthers() throws IOException {
+  void idsAreReusedOnlyWhenExhausted() throws IOException {
     volume("v", MIB);
     volumes.delete("v", PoolProgressMonitor.NONE);
     assertThat(volume("v", MIB).id()).isEqualTo(new ThinId(1));

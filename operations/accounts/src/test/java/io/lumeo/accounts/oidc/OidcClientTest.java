@@ -289,7 +289,7 @@ class OidcClientTest {
   }
 
   @Test
-  void aProviderThatFailedIsNotAskedForFiveSeconds() {
+  void failedProviderIsNotRetriedForFiveSeconds() {
     time = InstantSource.fixed(Instant.now());
     other.returnGarbage(FakeOidcProvider.DISCOVERY, "down");
     assertUnavailable("invalid JSON");

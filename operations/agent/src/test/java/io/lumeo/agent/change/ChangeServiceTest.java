@@ -101,7 +101,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aRefusalByARuleIsRecordedAndNothingIsAskedOfTheSystem() throws IOException {
+  void ruleRejectionIsAuditedWithoutCallingSystem() throws IOException {
     var refused = place.changes().refuse(intent(), "the pool is too full for it");
 
     assertThat(refused).isEqualTo(new ActionResult.Refused("the pool is too full for it"));
@@ -118,7 +118,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsDoneWithoutAChange() throws IOException {
+  void alreadyAppliedChangeSucceedsAsNoOp() throws IOException {
 
     assertThat(attempt(new Change.GrowFileSystem(home)))
         .isInstanceOfSatisfying(
@@ -129,7 +129,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
+  void dryRunReturnsPlanAndChangesNothing() throws IOException {
     var dry = place.changes().dryRun(true);
 
     var would =
@@ -166,7 +166,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void ofTwoWhoAddToAVolumeAtOnceEachAdds() throws Exception {
+  void concurrentVolumeExtensionsBothApply() throws Exception {
     var others =
         new ArrayList<>(
             List.of(new Change.ExtendVolume(home, 11 * GIB, Change.FileSystemResize.LEAVE)));
@@ -225,7 +225,7 @@ class ChangeServiceTest {
   }
 
   @Test
-  void aDryRunAndWhatTheSystemRefusesDoNotOpenTheRecord() throws Exception {
+  void dryRunAndRejectedChangeDoNotOpenAuditLog() throws Exception {
     ChangeService.RecorderSource never =
         () -> {
           throw new AssertionError("the record was opened");
@@ -440,7 +440,7 @@ class ChangeServiceTest {
 
   /// The agent leaves a manual change alone while the process that started it is alive.
   @Test
-  void whatAnotherProcessHasOpenIsLeftToItUntilItHasEnded() throws Exception {
+  void pendingChangeOfAnotherProcessIsSkippedUntilItExits() throws Exception {
     var plan = system.plan(snapshot("one"));
     place.recorder().begin(intent(), plan, "by hand");
     holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
@@ -469,7 +469,7 @@ class ChangeServiceTest {
 
   /// The scan reports the plan as unfinished, but the plan completes before the scan returns.
   @Test
-  void aPlanThatEndsWhileTheHostIsLookedAtIsNotAbandoned() throws Exception {
+  void planFinishingDuringHostScanIsNotAbandoned() throws Exception {
 
     var begun = new ArrayBlockingQueue<Plan>(1);
     var seen = new CountDownLatch(1);

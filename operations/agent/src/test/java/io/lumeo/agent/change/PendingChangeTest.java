@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PendingChangeTest {
   @Test
-  void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path directory) throws IOException {
+  void onlyChangesOfExitedProcessesAreRecoveredAndOnlyOnce(@TempDir Path directory) throws IOException {
     var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit =

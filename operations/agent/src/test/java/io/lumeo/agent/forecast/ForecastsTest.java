@@ -125,7 +125,7 @@ class ForecastsTest {
   }
 
   @Test
-  void whatIsExtendedInTimeIsFullOnlyWhenTheGroupIs() {
+  void autoExtendedStorageIsFullOnlyWhenVolumeGroupIs() {
     configuration =
         ConfigurationFixtures.with(
             "growth: [{name: g, pool: vg0/thin, threshold: 80%, step: 20%, reserve: 20GiB}]\n");
@@ -150,7 +150,7 @@ class ForecastsTest {
   }
 
   @Test
-  void otherRulesMakeAnotherFutureAtOnce() {
+  void ruleChangeUpdatesForecastImmediately() {
     var host = HostFixture.host("db1");
     month(host, 0, 0);
     monitors.onPoll(host.seen(NOW));
@@ -175,7 +175,7 @@ class ForecastsTest {
 
   /// LVM auto-extend counts only while the pool is monitored.
   @Test
-  void aPoolThatExtendsItselfReachesWhatTheGroupHas() {
+  void autoExtendingPoolReachesVolumeGroupCapacity() {
     var host = HostFixture.host("db1");
     host.selfExtension = new Pool.AutoExtendRule(70, 20, true, null);
     var terms = new GrowthRuleSet(List.of());
@@ -260,7 +260,7 @@ class ForecastsTest {
   }
 
   @Test
-  void theRecordSaysWhatChangedWhoseUse() {
+  void auditLogAttributesUsageChanges() {
     var inventory = HostFixture.host("db1").with(HostFixture.thin("data")).inventory(NOW);
     var records =
         List.of(
@@ -283,7 +283,7 @@ class ForecastsTest {
   }
 
   @Test
-  void whatWasDoneByHandIsKnown() {
+  void manualChangesAreRecognized() {
     var inventory = HostFixture.host("db1").with(HostFixture.thin("data")).inventory(NOW);
     var records =
         List.of(
@@ -319,7 +319,7 @@ class ForecastsTest {
   }
 
   @Test
-  void theStoreOfASnapshotTellsHowMuchOfItsOriginChanges() {
+  void snapshotStoreIndicatesOriginChangeRate() {
     var host =
         HostFixture.host("db1")
             .with(

@@ -71,7 +71,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void theOldestGiveBackWhatOnlyTheyShareAndOthersOnlyTheirOwn() {
+  void oldestSnapshotsFreeMutuallySharedSpaceAndOthersOnlyUniqueSpace() {
     var snapshots = new ReclaimableSpaceEstimator(inventory, spaces);
     assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-02-uuid"))).isEqualTo(4 * GIB);
     assertThat(snapshots.freedBytes(pool, Set.of("a-02-uuid", "a-03-uuid"))).isEqualTo(2 * GIB);
@@ -111,7 +111,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path directory) throws Exception {
+  void trashUsageComputedByListIsUsedInAdvice(@TempDir Path directory) throws Exception {
     var trashed =
         HostFixture.thinSnapshot("old", "a-uuid", NOW)
             .withTags(new TreeSet<>(Set.of(VolumeTags.trash("b"))));
@@ -125,7 +125,7 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatSnapshotsHoldIsReadAndKept(@TempDir Path directory) throws Exception {
+  void snapshotUsageIsReadAndStored(@TempDir Path directory) throws Exception {
     var host = HostFixture.host("db1").with(HostFixture.thinSnapshot("a-1", "a-uuid", NOW));
     host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {

@@ -234,7 +234,7 @@ class VolumeMigrationTest {
 
   /// The writer is paused for all of these calls, and on Ceph each starts several processes.
   @Test
-  void aFinishAsksLittleOfEitherSystem() throws Exception {
+  void finishSendsFewRequestsToEitherSystem() throws Exception {
     var _ = run().catchUp(ProgressMonitor.none());
     asked.clear();
 
@@ -391,7 +391,7 @@ class VolumeMigrationTest {
   }
 
   @Test
-  void aFailureUpToTheCommitGivesTheVolumeBack() {
+  void failureUpToCommitReleasesSourceVolume() {
     Event cut =
         () -> {
           throw new StorageSystemException.Unreachable("the line is down");
@@ -407,7 +407,7 @@ class VolumeMigrationTest {
   }
 
   @Test
-  void aCommitWhoseOutcomeIsNotKnownLeavesTheFenceAndSaysSo() {
+  void unknownCommitOutcomeKeepsFenceAndIsReported() {
     int commit = 0;
     while (isKilledAt(commit + 1) && !names(far).contains("home")) {
       commit++;

@@ -310,7 +310,7 @@ class AgentMonitoringTest {
   }
 
   @Test
-  void aReloadChangesWhatIsWorthTelling() throws IOException, InterruptedException {
+  void reloadChangesAlertCriteria() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 60 * HostFixture.GIB;
@@ -742,7 +742,7 @@ class AgentMonitoringTest {
   }
 
   @Test
-  void whatNoChannelTakesIsGivenUpAndRecorded() throws IOException, InterruptedException {
+  void undeliverableNotificationIsDroppedAndRecorded() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       station.programEnds = 3;
       var host = HostFixture.host("db1");
@@ -792,7 +792,7 @@ class AgentMonitoringTest {
   }
 
   @Test
-  void prometheusFetchesWhatWasSeen() throws IOException, InterruptedException {
+  void prometheusScrapesCollectedMetrics() throws IOException, InterruptedException {
     var port = freePort();
     try (var station = station("")) {
       station.configuration =

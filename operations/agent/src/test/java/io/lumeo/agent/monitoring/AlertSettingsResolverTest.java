@@ -20,7 +20,7 @@ class AlertSettingsResolverTest {
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
 
   @Test
-  void whatTheFileDoesNotSayIsAsUsual() {
+  void omittedSettingsUseDefaults() {
     var settings = settings("");
     assertThat(settings.rules()).isEqualTo(BuiltInAlertRules.defaults());
     assertThat(settings.repeatAfter()).hasHours(4);
@@ -65,7 +65,7 @@ class AlertSettingsResolverTest {
   }
 
   @Test
-  void aRuleThatIsTurnedOffIsNotLookedAt() {
+  void disabledRuleIsNotEvaluated() {
     var rules = settings("alerts: {rules: {policy-overdue: {enabled: false}}}");
     assertThat(rules.rules()).extracting(AlertRule::name).doesNotContain("PolicyOverdue");
     assertThat(rules.rules()).hasSize(BuiltInAlertRules.defaults().size() - 1);
@@ -100,7 +100,7 @@ class AlertSettingsResolverTest {
   }
 
   @Test
-  void eachPolicySaysHowOldItsVerificationMayBe() {
+  void eachPolicySetsMaximumVerificationAge() {
     var settings =
         settings(
             """
@@ -148,7 +148,7 @@ class AlertSettingsResolverTest {
   }
 
   @Test
-  void aRuleWithChannelsOfItsOwnGoesThereInstead() {
+  void ruleChannelsOverrideDefaults() {
     var configuration =
         ConfigurationFixtures.with(
             """

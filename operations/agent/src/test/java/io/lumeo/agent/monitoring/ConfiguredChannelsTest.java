@@ -86,7 +86,7 @@ class ConfiguredChannelsTest {
   }
 
   @Test
-  void mailWithoutItsPasswordFailsAndSaysWhy() {
+  void mailWithoutPasswordFailsWithReason() {
     for (var security : new String[] {"tls", "starttls"}) {
       var configuration =
           channel(

@@ -36,14 +36,14 @@ class DiskStatsReaderTest {
   }
 
   @Test
-  void countersAreThoseOfTheVolumeAndNotOfWhatLiesBelowIt() throws StorageSystemException {
+  void countersBelongToVolumeNotUnderlyingDevices() throws StorageSystemException {
     var read = disks.read(HostFixture.host("db1").setup(host, LvmHosts.DEVICES), NOW);
     assertThat(read).containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ");
     assertThat(read.values().iterator().next().reads()).isEqualTo(10);
   }
 
   @Test
-  void devicesAreAskedForAgainOnlyWhenThereAreOthers() throws StorageSystemException {
+  void devicesAreRequeriedOnlyWhenTheyChange() throws StorageSystemException {
     var setup = HostFixture.host("db1").setup(host, LvmHosts.DEVICES);
     disks.read(setup, NOW);
     assertThat(host.executed()).isEqualTo(disks.commands(setup, true));
@@ -60,7 +60,7 @@ class DiskStatsReaderTest {
   }
 
   @Test
-  void aSystemWithoutBlockDevicesIsNotAsked() throws StorageSystemException {
+  void systemWithoutBlockDevicesIsNotQueried() throws StorageSystemException {
     var images = HostFixture.host("images").setup(host, Optional.empty());
     assertThat(disks.commands(images, true)).isEmpty();
     assertThat(disks.read(images, NOW)).isEmpty();

@@ -99,7 +99,7 @@ class FillingVolumesTest {
   }
 
   @Test
-  void whatFillsInMinutesPages() {
+  void volumeFillingInMinutesPages() {
     minutes(0.1);
     assertThat(alerts(host(8 * HostFixture.GIB, HostFixture.GIB), Map.of(), ""))
         .contains("FileSystemFillingFast critical")
@@ -107,7 +107,7 @@ class FillingVolumesTest {
   }
 
   @Test
-  void whatFillsOverDaysDoesNotPage() {
+  void volumeFillingOverDaysDoesNotPage() {
     minutes(0.0003);
     assertThat(
             alerts(
@@ -125,7 +125,7 @@ class FillingVolumesTest {
 
   /// It fills up only if it is not extended.
   @Test
-  void whatLumeoExtendsInTimeIsNoAlarm() {
+  void volumeAutoExtendedInTimeRaisesNoAlert() {
     minutes(0);
     assertThat(
             alerts(

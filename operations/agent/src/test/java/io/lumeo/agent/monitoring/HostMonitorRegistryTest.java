@@ -54,7 +54,7 @@ class HostMonitorRegistryTest {
   }
 
   @Test
-  void eachLookIsMeasured() {
+  void eachPollIsMeasured() {
     var host =
         HostFixture.host("db1")
             .with(HostFixture.thin("data"))
@@ -72,7 +72,7 @@ class HostMonitorRegistryTest {
   }
 
   @Test
-  void whatWasSeenSinceTheInventoryWins() {
+  void newerPollOverridesInventory() {
     var host = HostFixture.host("db1").with(HostFixture.snapshot("snap", "x", START, 1 << 20));
     var fresher =
         List.of(
@@ -136,7 +136,7 @@ class HostMonitorRegistryTest {
   }
 
   @Test
-  void aHostThatDoesNotAnswerKeepsWhatWasKnownOfIt() {
+  void unreachableHostKeepsLastKnownState() {
     var host = HostFixture.host("db1");
     monitors.onPoll(host.seen(START));
     monitors.onPoll(host.missed(START.plusSeconds(60), null));
@@ -176,7 +176,7 @@ class HostMonitorRegistryTest {
   }
 
   @Test
-  void aClockThatWasSetBackLeavesNothingOfItsFuture() {
+  void backwardClockJumpDiscardsFutureData() {
     var host = HostFixture.host("db1");
     monitors.onPoll(host.seen(START.plus(Duration.ofDays(400))));
     monitors.onPoll(host.seen(START));

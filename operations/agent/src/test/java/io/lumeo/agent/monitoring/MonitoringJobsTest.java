@@ -41,7 +41,7 @@ class MonitoringJobsTest {
   /// A volume serves 1,000 IOPS during the day for three weeks, then drops to half while requests
   /// queue.
   @Test
-  void whatIsUsualIsLearntAndAFallIsSeen() throws IOException {
+  void baselineIsLearnedAndDropIsDetected() throws IOException {
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {
       var samples = TimeSeriesStore.open(database);
       var polls = new ArrayList<MetricsPoll>();

@@ -48,7 +48,7 @@ class ReportSchedulerTest {
 
   /// Exactly one report is generated on Monday at 07:00, and it covers every host.
   @Test
-  void aReportIsMadeOnceAtItsTimeAndHoldsEveryHost() throws IOException, InterruptedException {
+  void reportIsGeneratedOnceOnScheduleAndCoversEveryHost() throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
       station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
       station.poll();
@@ -75,7 +75,7 @@ class ReportSchedulerTest {
 
   /// The agent was down on Monday and catches up once.
   @Test
-  void aReportThatWasMissedIsMadeUpFor() throws IOException, InterruptedException {
+  void missedReportIsCaughtUp() throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
       station.poll();
       station.now = Instant.parse("2026-03-18T00:00:00Z");
@@ -120,7 +120,7 @@ class ReportSchedulerTest {
   }
 
   @Test
-  void whatIsNotTakenIsTriedAgainAndThenGivenUp() throws IOException, InterruptedException {
+  void failedDeliveryIsRetriedThenDropped() throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
       station.poll();
       station.programEnds = 1;
@@ -174,7 +174,7 @@ class ReportSchedulerTest {
   /// An on-demand report contains required actions, activity and forecasts, and omits unselected
   /// sections.
   @Test
-  void aReportHoldsWhatIsWanted() throws IOException, InterruptedException {
+  void reportContainsConfiguredContent() throws IOException, InterruptedException {
     try (var station =
         station(
             """
@@ -247,7 +247,7 @@ class ReportSchedulerTest {
   }
 
   @Test
-  void whatIsInTheTrashIsNoSnapshotThatAPolicyKeeps() throws IOException {
+  void trashedSnapshotIsNotCountedAsRetained() throws IOException {
     try (var station = station("policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
       station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
       var inventory =

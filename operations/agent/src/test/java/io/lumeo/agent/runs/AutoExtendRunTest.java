@@ -131,7 +131,7 @@ class AutoExtendRunTest {
   }
 
   @Test
-  void itNeverGrowsPastItsMaximumAndSaysSoOnceAnHour() throws Exception {
+  void neverExceedsMaximumAndReportsItHourly() throws Exception {
     for (var i = 0; i < 40; i++) {
       system.write(home, GIB);
       grow(POOLS);
@@ -164,7 +164,7 @@ class AutoExtendRunTest {
 
   /// The alert advises delegating extension to the storage system, so doing that must resolve it.
   @Test
-  void whatIsLeftToItsSystemIsNoFailureOfOursAnyMore() throws Exception {
+  void delegatingExtensionToSystemClearsFailure() throws Exception {
     system.write(home, 9 * GIB);
     grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
     assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
@@ -271,7 +271,7 @@ class AutoExtendRunTest {
   }
 
   @Test
-  void itGrowsBelowItsThresholdWhenTheForecastSaysSo() throws Exception {
+  void forecastTriggersExtensionBelowThreshold() throws Exception {
     system.write(home, 5 * GIB);
     forecasts = dataFullInTwoHours();
     grow(POOLS + "    leadTime: 3h\n");
@@ -355,7 +355,7 @@ class AutoExtendRunTest {
   /// Otherwise the pool would be extended into the LVM driver's reserve, and the spare devices
   /// would stay unused.
   @Test
-  void whatTheSystemKeepsIsPartOfTheReserve() throws Exception {
+  void systemReservedSpaceCountsTowardReserve() throws Exception {
     assertThat(items(place.configure("growth:\n" + POOLS).growth()).getFirst().rule().reserve())
         .as("1 GiB of 100")
         .isEqualTo(new SizeOrPercent.Percent(5));
@@ -366,7 +366,7 @@ class AutoExtendRunTest {
 
   /// The system rounds up to a full stripe and stores each byte once per mirror.
   @Test
-  void whatIsStripedStaysBelowItsMaximumAndWhatIsMirroredAboveTheReserve() throws Exception {
+  void stripedVolumeRespectsMaximumAndMirroredVolumeRespectsReserve() throws Exception {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.write(raw, 9 * GIB);
     var rules =
@@ -648,7 +648,7 @@ class AutoExtendRunTest {
   }
 
   @Test
-  void whatHasFailedIsTriedAgainAfterAWhileThatDoubles() throws Exception {
+  void failureIsRetriedWithExponentialBackoff() throws Exception {
     system.write(home, 8 * GIB + 1);
     place.configure("growth:\n" + POOLS);
 

@@ -183,7 +183,7 @@ class LongTermScheduleTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"Europe/Berlin", "Australia/Lord_Howe"})
-  void everyScheduledRunIsMadeOnceAndTheRightSnapshotsAreLeft(String zone) throws Exception {
+  void everyScheduledRunExecutesOnceAndCorrectSnapshotsRemain(String zone) throws Exception {
     try (var history = new History("30 2 * * *", zone)) {
       var next = history.round();
       var days = 0;
@@ -283,7 +283,7 @@ class LongTermScheduleTest {
   }
 
   @Test
-  void clocksThatAreSetMakeNoRunTwiceAndDeleteNothingWrong() throws Exception {
+  void clockChangesCauseNoDuplicateRunsOrWrongDeletions() throws Exception {
     var random = new Random(7);
     try (var history = new History("0 */6 * * *", "America/New_York")) {
       var trashed = new HashMap<String, Long>();

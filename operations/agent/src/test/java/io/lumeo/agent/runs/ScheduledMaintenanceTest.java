@@ -178,7 +178,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void whatIsNotVerifiableIsNeitherAFailureNorASuccess() throws Exception {
+  void unverifiableSnapshotIsNeitherFailureNorSuccess() throws Exception {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
     system.setNotVerifiable(
@@ -216,7 +216,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void besideWhatIsNotVerifiableTheOtherSnapshotsDecide() {
+  void verifiableSnapshotsDetermineMixedResult() {
 
     var good =
         new ActionResult.Done(
@@ -313,7 +313,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void nothingIsRemovedThatWasNotMadeForTheManifest() throws Exception {
+  void onlyObjectsCreatedForManifestAreRemoved() throws Exception {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
     madeDirectory = "/srv";
@@ -338,7 +338,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void whatTakesTooLongOrIsNotWantedAnyMoreIsCut() throws Exception {
+  void timedOutOrObsoleteJobIsCanceled() throws Exception {
     var configuration = verified("");
     untilVerification(configuration);
     stopping = true;
@@ -377,7 +377,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void whatARestartInterruptedIsEnded() throws Exception {
+  void jobInterruptedByRestartIsEnded() throws Exception {
     var configuration = verified("");
     var at = Instant.parse("2026-03-01T04:00:00Z");
     place.runs().begin(RecurringTask.verification("nightly"), "host", at, at, at);
@@ -393,7 +393,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void aTrimGivesBackWhatFilesHaveFreedAndSaysHowMuch() throws Exception {
+  void trimReclaimsFreedSpaceAndReportsAmount() throws Exception {
     var configuration =
         place.configure(
             """
@@ -431,7 +431,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void onlyWhatCanBeTrimmedIs() throws Exception {
+  void onlyTrimmableVolumesAreTrimmed() throws Exception {
     var configuration =
         place.configure(
             """
@@ -453,7 +453,7 @@ class ScheduledMaintenanceTest {
   }
 
   @Test
-  void whatHasLostACopyIsNotGivenMoreToDo() throws Exception {
+  void degradedStorageGetsNoExtraLoad() throws Exception {
     var weekly =
         place
             .configure(

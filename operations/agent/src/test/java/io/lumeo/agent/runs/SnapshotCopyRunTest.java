@@ -132,7 +132,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void whatIsThereAlreadyIsNotCopiedAgain() throws StorageSystemException, IOException {
+  void existingSnapshotIsNotCopiedAgain() throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     var first = copy(monday);
     var applied = backup.applied().size();
@@ -146,7 +146,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void aCopyThatIsToGoHomeIsThereAsLongAsItsOriginalIs()
+  void copyBackToSourceCountsAsPresentWhileOriginalExists()
       throws StorageSystemException, IOException {
     var monday = snapshot("monday");
     copy(monday);
@@ -184,7 +184,7 @@ class SnapshotCopyRunTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedByADryRunToo() throws StorageSystemException, IOException {
+  void dryRunAlsoRejectsInvalidCopy() throws StorageSystemException, IOException {
     alpha.overwrite(home, new VolumeRange(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().dryRun(large)).hasMessageContaining("1 MiB more is needed");

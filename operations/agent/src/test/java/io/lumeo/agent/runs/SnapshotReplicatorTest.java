@@ -203,7 +203,7 @@ class SnapshotReplicatorTest {
   }
 
   @Test
-  void whatAPolicyMakesIsCopiedAndKeptByRulesOfItsOwn() throws Exception {
+  void policySnapshotsAreReplicatedWithSeparateRetention() throws Exception {
     protect();
     for (int day = 0; day < 8; day++) {
       nextDay();
@@ -224,7 +224,7 @@ class SnapshotReplicatorTest {
   }
 
   @Test
-  void whatWasMissedIsMadeUpForAsFarAsItWouldBeKept() throws Exception {
+  void missedSnapshotsAreReplicatedWithinRetention() throws Exception {
     protect();
     for (int day = 0; day < 7; day++) {
       nextDay();
@@ -286,7 +286,7 @@ class SnapshotReplicatorTest {
   }
 
   @Test
-  void whatIsNotWantedAnyMoreIsTidiedUp() throws Exception {
+  void obsoleteCopiesAreCleanedUp() throws Exception {
     protect();
     nextDay();
     copy();
@@ -365,7 +365,7 @@ class SnapshotReplicatorTest {
         place.time.pass(Duration.ofHours(1)); // deferred transfers are retried
         copy();
         protect();
-        expectWhatIsWanted(made);
+        expectDesiredCopies(made);
       }
     }
     var completed =
@@ -401,7 +401,7 @@ class SnapshotReplicatorTest {
     }
   }
 
-  private void expectWhatIsWanted(TreeMap<Instant, String> made) {
+  private void expectDesiredCopies(TreeMap<Instant, String> made) {
     var wanted = new TreeSet<String>();
     keep(made, 5, LocalDate::toString, wanted);
     keep(made, 3, day -> day.getYear() + "/" + day.getMonthValue(), wanted);

@@ -149,7 +149,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aPolicyMakesItsSnapshotWhenItIsDueAndOnlyOnce() throws Exception {
+  void policyCreatesSnapshotOnceWhenDue() throws Exception {
     var protection = protection();
     var terms = nightly();
 
@@ -248,7 +248,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aRestartMakesNoRunTwiceAndAccountsForThoseMissed() throws Exception {
+  void restartRepeatsNoRunAndRecordsMissedRuns() throws Exception {
     var terms = nightly();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
@@ -273,7 +273,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatIsDeletedIsInTheTrashForAsLongAsIsConfigured() throws Exception {
+  void deletedSnapshotStaysInTrashForConfiguredTime() throws Exception {
     var terms = nightly();
     var protection = protection();
     place.configure("trash: {thin: 3h, classic: 0s}");
@@ -355,7 +355,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aDryRunSaysWhatTheRunThenDoes() throws Exception {
+  void dryRunMatchesActualRun() throws Exception {
     var protection = protection();
     var terms = nightly();
     runNightly(protection, terms, 4);
@@ -415,7 +415,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aSnapshotSaysWhichClassesItBegan() throws Exception {
+  void snapshotRecordsRetentionClassesItStarted() throws Exception {
     var protection = protection();
     var terms =
         policies(
@@ -445,7 +445,7 @@ class SnapshotSchedulerTest {
 
   /// After a volume is renamed, for example, the policy's retention still applies to its snapshots.
   @Test
-  void whatAPolicyMadeIsRetainedAlthoughItSelectsNothingNow() throws Exception {
+  void retentionAppliesEvenIfPolicySelectsNothing() throws Exception {
     var protection = protection();
     protection.round(nightly());
     for (var day = 2; day <= 4; day++) {
@@ -537,7 +537,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aHookIsToldWhatItIsFor() throws Exception {
+  void hookReceivesItsContext() throws Exception {
     var heard = new ArrayList<HostCommand>();
     var host =
         AgentFixture.host(
@@ -723,7 +723,7 @@ class SnapshotSchedulerTest {
 
   /// The run is interrupted after the last snapshot, before its completion is recorded.
   @Test
-  void aWholeGroupIsKeptWhateverThePolicySelectsSince() throws Exception {
+  void completeGroupIsKeptDespiteSelectionChanges() throws Exception {
     protection().round(together());
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
@@ -916,7 +916,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void whatCannotBeTakenIsForeseen() throws Exception {
+  void snapshotRejectionIsPredicted() throws Exception {
     var choices =
         List.of(
             refusal("kind: classic", "home", "home is thin"),
@@ -1038,7 +1038,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aHostThatDoesNotAnswerKeepsWhatIsDue() throws Exception {
+  void runsStayDueWhileHostIsUnreachable() throws Exception {
     var terms = nightly();
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
@@ -1158,7 +1158,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void anAgentThatIsToEndLeavesWhatIsToBeDeletedForTheNext() throws Exception {
+  void stoppingAgentDefersDeletionsToNextAgent() throws Exception {
     var terms = nightly();
     for (var day = 2; day < 9; day++) {
       isStopping = day > 5;
@@ -1331,7 +1331,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void aHostThatWasJustLookedAtIsAskedNothingWhileNothingIsDue() throws Exception {
+  void recentlyPolledHostIsNotQueriedWhileNothingIsDue() throws Exception {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     protection().round(nightly(), seen);
@@ -1373,7 +1373,7 @@ class SnapshotSchedulerTest {
   }
 
   @Test
-  void restoresAreMadeAndRecordedInTheNameOfWhoWantsThem() throws Exception {
+  void restoresAreExecutedAndAuditedAsRequestingUser() throws Exception {
     var terms = nightly();
     protection().round(terms);
     system.write(home, GIB);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class LocalChannelsTest {
 
   @Test
-  void alertmanagerIsToldFromWhenAndUntilWhen() throws Exception {
+  void alertmanagerReceivesStartAndEndTimes() throws Exception {
     try (var receiver = RecordingHttpServer.open()) {
       var channel =
           new AlertmanagerChannel(

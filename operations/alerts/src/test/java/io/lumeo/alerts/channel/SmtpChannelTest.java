@@ -97,7 +97,7 @@ class SmtpChannelTest {
   }
 
   @Test
-  void aLetterSaysItInPlainTextAndInHtml() throws Exception {
+  void emailHasPlainTextAndHtmlParts() throws Exception {
     send(start("smtp", Security.NONE, null, null), AlertFixtures.firing("snäp<b>"));
     var letters = server.getReceivedMessages();
     assertThat(letters).hasSize(2);
@@ -270,7 +270,7 @@ class SmtpChannelTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"nobody", "a@b\r\nBcc: c@d", "", "a b@c.d"})
-  void whatIsNotAnAddressIsRefused(String address) {
+  void invalidAddressIsRejected(String address) {
     var channel = channel(25, Security.NONE, null, null, List.of(address));
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
         .isInstanceOf(DeliveryException.class)

@@ -85,7 +85,7 @@ class WebhookChannelTest {
   }
 
   @Test
-  void ourOwnJsonSaysEverything() throws Exception {
+  void nativeJsonContainsAllFields() throws Exception {
     channel("/", WebhookFormat.GENERIC)
         .deliver(
             AlertFixtures.message(

@@ -170,7 +170,7 @@ class WebhookSenderTest {
         "relative",
         "https://u:p@h/"
       })
-  void whatIsNotAnAddressForAWebhookIsRefused(String address) {
+  void invalidWebhookUrlIsRejected(String address) {
     var sender = WebhookSender.withTimeout(SOON, AddressFilter.ANY);
     assertThatThrownBy(() -> sender.post(URI.create(address), Map.of(), BODY))
         .isInstanceOf(DeliveryException.class)
@@ -216,7 +216,7 @@ class WebhookSenderTest {
 
   /// Otherwise the message would be delivered late and then duplicated by the retry.
   @Test
-  void whatWaitedTooLongForANameIsNotSentLater() throws Exception {
+  void requestIsNotSentAfterDnsTimeout() throws Exception {
     var answers = new CountDownLatch(1);
     var asker = new CompletableFuture<Thread>();
     try (var receiver = RecordingHttpServer.open()) {

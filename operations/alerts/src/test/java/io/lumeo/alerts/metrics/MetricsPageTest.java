@@ -106,7 +106,7 @@ class MetricsPageTest {
       """;
 
   @Test
-  void whatOthersCallSomethingElseIsThereUnderOurName() {
+  void thirdPartyMetricsHaveLumeoEquivalents() {
     var names = Stream.of(Metric.values()).map(Metric::id).toList();
     assertThat(Pattern.compile("lumeo_\\w+").matcher(COMING_FROM_OTHERS).results())
         .isNotEmpty()
@@ -114,7 +114,7 @@ class MetricsPageTest {
   }
 
   @Test
-  void theNamesThatWerePromisedAreThere() {
+  void documentedMetricNamesExist() {
     assertThat(Stream.of(Metric.values()).map(Metric::id))
         .doesNotHaveDuplicates()
         .contains(
@@ -175,7 +175,7 @@ class MetricsPageTest {
   }
 
   @Test
-  void whatIsNotPromisedIsNotExposedAndASeriesIsThereOnce() {
+  void undocumentedMetricsAreHiddenAndSeriesAreUnique() {
     var text =
         page(
             List.of(

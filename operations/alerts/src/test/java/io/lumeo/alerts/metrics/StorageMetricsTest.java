@@ -136,7 +136,7 @@ class StorageMetricsTest {
   }
 
   @Test
-  void whatWasSeenSinceTheInventoryWins() {
+  void newerPollOverridesInventory() {
     var fresher =
         List.of(
             new UsageSample(

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RobustStatisticsTest {
   @Test
-  void aQuantileIsWhatSortingGives() {
+  void quantileMatchesSortedReference() {
     var random = new SplittableRandom(1);
     for (int round = 0; round < 1_000; round++) {
       // Few different values in some rounds, so that most repeat.

@@ -19,7 +19,7 @@ public class CephInTheManualIT {
   public static final String PAGE = "ceph.md";
 
   @Test
-  void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
+  void documentedExamplesWork(@TempDir Path scratch) throws IOException, InterruptedException {
     try (var rig = CephTestCluster.start(scratch.resolve("c"))) {
       var setUp =
           "mount -t tmpfs none /etc/ceph; cp %s /etc/ceph/; export LUMEO_STATE=$PWD/state"

@@ -102,7 +102,7 @@ class CephOverSshIT {
   }
 
   @Test
-  void snapshotsAreTakenListedAndLookedInto() throws IOException {
+  void snapshotsAreCreatedListedAndInspected() throws IOException {
     var files = Files.createDirectory(directory.resolve("files"));
     Files.writeString(files.resolve("note"), "it came back");
     var image = directory.resolve("ext4");
@@ -122,7 +122,7 @@ class CephOverSshIT {
   }
 
   @Test
-  void copiesTravelInBothDirectionsAndThenOnlyWhatChanged() throws IOException {
+  void copiesWorkInBothDirectionsAndThenIncrementally() throws IOException {
     var model = new byte[12 * MIB];
     new Random(1).nextBytes(model);
     Arrays.fill(model, 5 * MIB, 11 * MIB, (byte) 0);

@@ -20,7 +20,7 @@ class BackupScriptsIT {
   @TempDir Path directory;
 
   @Test
-  void oldArchivesGoWhenANewOneIsThereAndABucketThatFailsIsAFailure()
+  void oldArchivesArePrunedAfterNewBackupAndBucketErrorIsFailure()
       throws IOException, InterruptedException {
     var expired = archive(31);
     var kept = archive(28);

@@ -22,7 +22,7 @@ class ClusterBackupIT {
   @TempDir Path scratch;
 
   @Test
-  void thePageDoesWhatItSays() throws IOException, InterruptedException {
+  void documentedExamplesWork() throws IOException, InterruptedException {
     var page =
         RepositoryPaths.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
     new DocPageRunner(scratch).run(ExecutableDocPage.read(page));

@@ -30,7 +30,7 @@ class ClusterBackupInABucketIT {
   @TempDir Path directory;
 
   @Test
-  void allComesBackFromTheBucket() throws IOException {
+  void everythingIsRestoredFromBucket() throws IOException {
     var bytes = new byte[9 << 20];
     new Random(1).nextBytes(bytes);
     var file = Files.write(directory.resolve("file"), bytes);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("erasure")
 class ClusterErasureIT {
   @Test
-  void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
+  void documentedExamplesWork(@TempDir Path directory) throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.ERASURE));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("files")
 class ClusterFilesIT {
   @Test
-  void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
+  void documentedExamplesWork(@TempDir Path directory) throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.FILES));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }

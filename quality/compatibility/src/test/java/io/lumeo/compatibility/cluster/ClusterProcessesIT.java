@@ -119,7 +119,7 @@ class ClusterProcessesIT {
 
   @Nightly
   @Test
-  void upRestartsWhatIsKilledLeavesNoChildBehindAndGoesOn() throws IOException {
+  void upRestartsKilledNodesLeavesNoOrphansAndResumes() throws IOException {
     var address = LocalCluster.randomLoopback();
     List<ProcessHandle> children;
     try (var up = up("--address", address, "--restart-after", "1s")) {

@@ -23,7 +23,7 @@ public class ClusterSetUpPagesIT {
 
   @ParameterizedTest
   @FieldSource("PAGES")
-  void aPageDoesWhatItSays(String page, @TempDir Path scratch)
+  void documentedExamplesWork(String page, @TempDir Path scratch)
       throws IOException, InterruptedException {
     new DocPageRunner(scratch)
         .run(ExecutableDocPage.read(RepositoryPaths.path(Path.of("docs", page))));

@@ -76,7 +76,7 @@ class ClusterUpgradeIT {
   }
 
   @Test
-  void theManualDoesWhatItSays() throws IOException, InterruptedException {
+  void documentedExamplesWork() throws IOException, InterruptedException {
     var page = RepositoryPaths.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
     new DocPageRunner(directory).run(ExecutableDocPage.read(page));
   }

@@ -81,7 +81,7 @@ class FaultRoundsIT {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
-  void whatWasFlushedSurvivesAndNothingStaleIsRead(
+  void flushedDataSurvivesAndNoReadIsStale(
       @TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException, StorageSystemException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));

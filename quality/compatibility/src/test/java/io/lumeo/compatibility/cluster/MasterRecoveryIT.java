@@ -87,7 +87,7 @@ class MasterRecoveryIT {
   }
 
   @Test
-  void aClusterGoesOnFromTheDirectoryOfOneMaster() throws IOException {
+  void clusterRecoversFromOneMastersDirectory() throws IOException {
     try (var cluster = ProcessCluster.start(directory.resolve("c"), 3, 1, 1)) {
       cluster.createVolume("volume", EXTENT, 1);
       write(cluster, "volume", 0);

@@ -57,7 +57,7 @@ class MountedFilesIT {
 
   @Nightly
   @Test
-  void whatRootWritesIsThereForAMountThatOnlyReads(@TempDir Path directory) throws IOException {
+  void writesByRootAreVisibleInReadOnlyMount(@TempDir Path directory) throws IOException {
     withCluster(
         directory,
         scratch -> {

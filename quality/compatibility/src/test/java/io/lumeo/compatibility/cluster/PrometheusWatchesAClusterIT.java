@@ -130,7 +130,7 @@ class PrometheusWatchesAClusterIT {
   }
 
   @Test
-  void theManualHasWhatNodesExportAndRulesAndDashboardsNameNothingElse() throws IOException {
+  void manualListsExportedMetricsAndRulesAndDashboardsUseNoOthers() throws IOException {
     var listed = found("lumeofs_\\w+", MANUAL);
     var all = "count by (__name__) ({__name__=~\"lumeofs_.*\"})";
     await()

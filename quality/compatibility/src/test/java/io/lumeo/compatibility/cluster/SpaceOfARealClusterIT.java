@@ -45,7 +45,7 @@ class SpaceOfARealClusterIT {
 
   @Nightly
   @Test
-  void theStrictProfileFreesOnlyWhatIsAcknowledgedAndChargesACloneAtOnce() throws IOException {
+  void strictProfileFreesOnlyAcknowledgedSpaceAndChargesClonesImmediately() throws IOException {
     try (var cluster = new Real(directory)) {
       new SpaceAccountingExample(cluster).inTheStrictProfile();
     }

@@ -265,7 +265,7 @@ class AgentOnLvmIT {
   }
 
   @Test
-  void aBurstIsToldWithItsTimeAndThePoolIsExtendedInTime() throws InterruptedException {
+  void burstIsReportedWithItsTimeAndPoolIsExtendedInTime() throws InterruptedException {
     // Before the burst, whose alert inhibits this one.
     assertThat(alerts.await("PoolFullSoon", "vg/pool").toString())
         .contains("may be full in 5 d", "Expected at 20");
@@ -319,7 +319,7 @@ class AgentOnLvmIT {
   }
 
   @Test
-  void anOverflowIsToldBeforeAndAfterAndAStoreWithARuleIsExtended() throws InterruptedException {
+  void overflowIsReportedBeforeAndAfterAndStoreWithRuleIsExtended() throws InterruptedException {
     // Lazy initialization would write MiB at a time of the kernel's choosing, and fill both stores.
     guest.shell(
         """
@@ -390,7 +390,7 @@ class AgentOnLvmIT {
   /// written. Work that the other tests wait for continues meanwhile.
   @Test
   @Order(Integer.MAX_VALUE)
-  void aPolicyMakesKeepsAndProvesItsSnapshots() {
+  void policyCreatesRetainsAndVerifiesSnapshots() {
     assertThat(awaitDone("--verb snapshot.verify").getFirst()).contains("can be read");
     awaitDone("--verb snapshot.copy");
     awaitDone("--verb snapshot.delete");
@@ -411,7 +411,7 @@ class AgentOnLvmIT {
   }
 
   @Test
-  void whatIsRemovedComesBackFromTheTrash() {
+  void removedObjectIsRestoredFromTrash() {
     guest.shell(
         "lvcreate -q -y --addtag lumeo.managed -L 8M -n regret vg; echo kept >/dev/vg/regret");
     shell.run(
@@ -422,7 +422,7 @@ class AgentOnLvmIT {
   }
 
   @Test
-  void whatDmeventdExtendsIsLeftToIt() throws InterruptedException {
+  void storageExtendedByDmeventdIsSkipped() throws InterruptedException {
     guest.rig.enableDmeventd();
     guest.shell(
         """

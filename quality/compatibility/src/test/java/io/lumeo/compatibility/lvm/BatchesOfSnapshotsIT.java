@@ -39,7 +39,7 @@ class BatchesOfSnapshotsIT {
   @TempDir Path directory;
 
   @Test
-  void theKernelOverwritesWhatIsSharedAndTheOthersStay() throws IOException {
+  void kernelOverwriteOfSharedBlocksLeavesOtherDevicesUnchanged() throws IOException {
     var metadata = directory.resolve("pool.meta");
     var data = directory.resolve("pool.data");
     OpenPool.format(metadata, 16 * MIB, data, 512 * MIB, BLOCK);

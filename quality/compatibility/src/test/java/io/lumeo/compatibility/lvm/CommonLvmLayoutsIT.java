@@ -45,7 +45,7 @@ class CommonLvmLayoutsIT {
   }
 
   @Test
-  void aDiskMadeOfATemplateIsAVolume() {
+  void diskCreatedFromTemplateIsAVolume() {
     type(
         """
         lvcreate -T -L 100M -V 8M -n base vg/pool
@@ -202,7 +202,7 @@ class CommonLvmLayoutsIT {
   }
 
   @Test
-  void aPoolShowsItsOptionsAndFailsWritesAtOnceWhenToldTo() {
+  void poolShowsOptionsAndFailsWritesImmediatelyIfConfigured() {
     type("lvcreate -T -L 4M -Zn --discards nopassdown -V 8M -n thin vg/pool");
     assertThat(type("lumeo host show")).containsPattern("vg/pool .* nopassdown +no +queue");
 

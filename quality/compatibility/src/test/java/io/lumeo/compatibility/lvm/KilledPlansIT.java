@@ -78,7 +78,7 @@ class KilledPlansIT {
   }
 
   @Test
-  void killedOnTheWayToTheTrashAVolumeComesBack() throws Exception {
+  void volumeIsRestoredAfterKillDuringMoveToTrash() throws Exception {
     var mine = guest.uuid("mine");
     var plan = killed(new Change.Trash(mine, Duration.ofDays(1)), Moment.AFTER, "lvm lvrename");
     assertThat(guest.system.undo(plan, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
@@ -89,7 +89,7 @@ class KilledPlansIT {
   /// Extends, snapshots and inspects an encrypted volume under write load, with kills between the
   /// steps.
   @Test
-  void killedWhileItEncryptsOrGrowsWhatIsEncryptedNothingIsLost() throws Exception {
+  void killDuringEncryptionOrEncryptedExtensionLosesNoData() throws Exception {
     guest.rig.loadEncryption();
     guest.shell("mkdir -m 700 /run/cryptsetup-keys.d; head -c 64 /dev/urandom >%s", KEY);
     var create = new Change.CreateVolume(guest.group(), "secret", 56 * MIB, none(), KEY);

@@ -118,7 +118,7 @@ class LvmGrowthIT {
   }
 
   @Test
-  void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused()
+  void partialExtensionIsCompletedAndImpossibleOneIsRejected()
       throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(

@@ -97,7 +97,7 @@ class LvmInspectionIT {
         assertThat(Files.readString(out.resolve(HOSTILE))).isEqualTo("was here\n");
       }
       theHelperReadsNothingThroughALink(guest);
-      partitionsAreLookedInto(guest);
+      partitionsAreInspected(guest);
       assertThat(guest.output("wc -l < /proc/mounts")).isEqualTo(mounts);
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("verify");
       assertThat(guest.output("ls -A /run/lumeo/inspect")).isEmpty();
@@ -123,7 +123,7 @@ class LvmInspectionIT {
   }
 
   /// A GPT in a classic snapshot; in a thin one an MBR, with a mounted XFS in a logical partition.
-  private void partitionsAreLookedInto(LvmGuest guest) throws IOException, StorageSystemException {
+  private void partitionsAreInspected(LvmGuest guest) throws IOException, StorageSystemException {
     guest.rig.loadLoop();
     guest.shell(
         """

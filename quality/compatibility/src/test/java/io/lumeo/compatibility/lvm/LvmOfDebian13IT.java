@@ -37,7 +37,7 @@ class LvmOfDebian13IT {
   private LvmGuest guest;
 
   @Test
-  void everyKindOfChangeIsMadeByItToo() throws Exception {
+  void everyKindOfChangeIsSupported() throws Exception {
     try (var booted =
         LvmGuest.boot(directory, rig -> rig.commands(LvmTools.ofDebian13()), 2000, 200, 200)) {
       guest = booted;
@@ -47,7 +47,7 @@ class LvmOfDebian13IT {
       growAndMergeClassic();
       makePools();
       snapshotThin();
-      removeAndBringBack();
+      removeAndRestore();
       beginAndCompleteACopy();
       lockAndUnlock();
       repairAndRestore();
@@ -146,7 +146,7 @@ class LvmOfDebian13IT {
     guest.shell("grep here /mnt/thin/file; test ! -e /mnt/thin/later; umount /mnt/thin");
   }
 
-  private void removeAndBringBack() throws StorageSystemException {
+  private void removeAndRestore() throws StorageSystemException {
     var clone = guest.uuid("clone");
     make(new Change.Rename(clone, "renamed"));
     make(new Change.SetTags(clone, new TreeSet<>(List.of("a=b")), none()));

@@ -28,7 +28,7 @@ class LvmPoolsIT {
   @TempDir Path directory;
 
   @Test
-  void poolsAreMadeFilledExtendedAndTrimmed() throws IOException, StorageSystemException {
+  void poolsAreCreatedFilledExtendedAndTrimmed() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600, 400, 300)) {
       var devices =
           new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1), guest.rig.disk(2)));
@@ -84,7 +84,7 @@ class LvmPoolsIT {
       // The index of 3,072 more blocks, as the plan predicted; the writers use a few more.
       assertThat(guest.metadataBlocks("pool") - blocks).isBetween(100L, 1000L);
       assertThat(extended.result()).isEqualTo(Result.DONE);
-      goesOnWhenItIsExtendedAfterItWasFull(guest);
+      fullPoolResumesAfterExtension(guest);
 
       guest.shell("rm -f /mnt/data/much /mnt/files/much; sync");
       for (var name : List.of("data", "files")) {
@@ -110,7 +110,7 @@ class LvmPoolsIT {
   }
 
   /// Writes to a full pool in queue mode block without error until the pool is extended.
-  private static void goesOnWhenItIsExtendedAfterItWasFull(LvmGuest guest)
+  private static void fullPoolResumesAfterExtension(LvmGuest guest)
       throws StorageSystemException {
     guest.shell(
         """
@@ -159,7 +159,7 @@ class LvmPoolsIT {
   }
 
   @Test
-  void whatIsRemovedComesBackAndOnlyWhatLumeoMadeGoes() throws IOException, StorageSystemException {
+  void removalIsReversibleAndLimitedToManagedVolumes() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -y -L 20M -n foreign vg");
       guest.apply(

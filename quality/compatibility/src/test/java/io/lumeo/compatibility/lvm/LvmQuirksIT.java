@@ -108,7 +108,7 @@ class LvmQuirksIT {
   // --- thin volumes
 
   @Test
-  void aSizeMakesAClassicSnapshotOfAThinVolume() {
+  void explicitSizeCreatesClassicSnapshotOfThinVolume() {
     guest.shell("lvcreate -q -s -L 8M -n thick vg/thin");
     assertThat(guest.output("lvs --noheadings -o lv_role vg/thick")).contains("thicksnapshot");
     guest.shell("lvremove -q -y vg/thick");
@@ -169,7 +169,7 @@ class LvmQuirksIT {
   }
 
   @Test
-  void whatIsToLieInOnePieceIsNotExtendedOverAnother() {
+  void contiguousVolumeIsNotExtendedPastAnother() {
     guest.shell("lvcreate -q -y -Cy -l 1 -n piece vg; lvcreate -q -y -l 1 -n next vg");
     var extend =
         new Change.ExtendVolume(guest.uuid("piece"), 8 * LvmGuest.MIB, FileSystemResize.LEAVE);
@@ -205,7 +205,7 @@ class LvmQuirksIT {
   // --- XFS
 
   @Test
-  void anXfsIsMountedBesideItsTwinOnlyWithoutItsUuidAndItsLog() {
+  void duplicateXfsMountsOnlyWithNouuidAndNorecovery() {
     guest.shell("lvcreate -q -s -pr -kn -n twin vg/files");
     guest.byHand("mount -o ro /dev/vg/twin /mnt/look").expectExit(32);
     guest.byHand("mount -o ro,nouuid /dev/vg/twin /mnt/look").expectExit(32);
@@ -224,7 +224,7 @@ class LvmQuirksIT {
   // --- LVM output
 
   @Test
-  void aQuestionThatNobodyHearsIsAnsweredNo() throws Exception {
+  void nonInteractivePromptDefaultsToNo() throws Exception {
     var asked = guest.rig.commands().run(HostCommand.of("lvm", "lvremove", "vg/thin"));
     assertThat(asked.exitCode()).isEqualTo(5);
     assertThat(guest.uuid("thin")).isNotEmpty();
@@ -245,7 +245,7 @@ class LvmQuirksIT {
   }
 
   @Test
-  void aNewerLvmReportsALogBesideItsRows() throws Exception {
+  void newerLvmReportIncludesLog() throws Exception {
     var newer = guest.rig.commands(LvmTools.ofDebian13());
     var report = newer.run(HostCommand.of("lvm", "lvs", "--reportformat", "json"));
     assertThat(report.stdout()).contains("\"log\"");

@@ -46,7 +46,7 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   @Test
-  void aGroupGetsDevicesAndAPoolTreatsDiscardsAsItIsTold() throws StorageSystemException {
+  void volumeGroupIsExtendedAndPoolHonorsDiscardMode() throws StorageSystemException {
     var device = guest.rig.disk(1);
     guest.apply(new Change.AddDevices(guest.group(), List.of(device)));
     assertThat(guest.output("pvs --noheadings -o vg_name %s", device)).isEqualTo("vg");

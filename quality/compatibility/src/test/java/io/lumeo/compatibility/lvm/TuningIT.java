@@ -133,7 +133,7 @@ class TuningIT {
 
   /// The leftovers of a killed benchmark are found by their tags.
   @Test
-  void whatAKilledStudyLeftIsRemoved() throws IOException, StorageSystemException {
+  void leftoversOfKilledBenchmarkAreRemoved() throws IOException, StorageSystemException {
     try (var guest = LvmGuest.boot(directory, 300, 100);
         var database = StateDatabase.open(directory.resolve("state.db"))) {
       guest.shell(

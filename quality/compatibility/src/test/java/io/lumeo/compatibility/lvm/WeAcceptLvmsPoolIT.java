@@ -33,7 +33,7 @@ class WeAcceptLvmsPoolIT {
   @TempDir Path directory;
 
   @Test
-  void itsVolumesAreReadChangedAndGivenBack() throws IOException {
+  void volumesAreReadModifiedAndReturnedToLvm() throws IOException {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(7), 60);
     var disk = directory.resolve("pv");

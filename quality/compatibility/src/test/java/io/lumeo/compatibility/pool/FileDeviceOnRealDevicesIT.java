@@ -127,7 +127,7 @@ class FileDeviceOnRealDevicesIT {
   }
 
   @Test
-  void whoHasABlockDeviceIsNamed() throws IOException {
+  void blockDeviceHolderIsReported() throws IOException {
     var backing = directory.resolve("backing");
     FileDevice.create(backing, 16 * MIB).close();
     var loop = losetup("--find", "--show", backing.toString());
@@ -184,7 +184,7 @@ class FileDeviceOnRealDevicesIT {
   }
 
   @Test
-  void whatWasAllocatedCanBeWrittenOnAFullFileSystem() throws IOException {
+  void allocatedRangeIsWritableOnFullFileSystem() throws IOException {
     var small = Files.createDirectory(directory.resolve("small"));
     ExternalTool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "tmpfs", small).expectSuccess();
     try (var device = FileDevice.create(small.resolve("data"), 8 * MIB)) {

@@ -65,7 +65,7 @@ public class FileSystemsOnOurExportIT {
 
   @ParameterizedTest
   @EnumSource
-  void filesSurviveUnmountingAndTheSnapshotKeepsWhatItHad(Kind kind) throws IOException {
+  void filesSurviveUnmountAndSnapshotIsUnchanged(Kind kind) throws IOException {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(11), 150);
     try (var mounts = new HostMounts(directory)) {

@@ -64,7 +64,7 @@ class FullDiskIT {
   }
 
   @Test
-  void aServerThatFindsNoSpaceForAPoolSaysSoAndLeavesNone() throws IOException {
+  void serverWithoutSpaceReportsErrorAndLeavesNoPool() throws IOException {
     fill(10 * MIB);
     var directory = disk.resolve("data");
     var outcome =

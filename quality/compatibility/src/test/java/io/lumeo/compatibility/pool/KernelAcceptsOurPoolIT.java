@@ -48,7 +48,7 @@ class KernelAcceptsOurPoolIT {
   @TempDir Path directory;
 
   @Test
-  void aFileSystemIsMountedChangedAndSnapshottedThereAndComesBack() throws IOException {
+  void fileSystemIsMountedChangedAndSnapshottedByKernelAndReadBack() throws IOException {
     var files = PoolFiles.in(directory);
     long size = 64 * MIB;
     var content = Files.createDirectory(directory.resolve("content"));
@@ -160,7 +160,7 @@ class KernelAcceptsOurPoolIT {
   }
 
   @Test
-  void theKernelSaysTheSameStatusAsWe() throws IOException {
+  void kernelStatusMatchesLumeo() throws IOException {
     var metadata = directory.resolve("pool.meta");
     var data = directory.resolve("pool.data");
     OpenPool.format(metadata, 16 * MIB, data, 100 * MIB, 128 * KIB);
@@ -239,7 +239,7 @@ class KernelAcceptsOurPoolIT {
   }
 
   @Test
-  void deepTreesAndManySnapshotsAreChangedThereAndComeBack() throws IOException {
+  void deepTreesAndManySnapshotsAreChangedByKernelAndReadBack() throws IOException {
     var metadata = directory.resolve("pool.meta");
     var data = directory.resolve("pool.data");
     long size = 2048 * MIB;

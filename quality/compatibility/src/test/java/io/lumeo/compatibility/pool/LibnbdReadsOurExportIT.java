@@ -43,7 +43,7 @@ public class LibnbdReadsOurExportIT {
   }
 
   @Test
-  void nbdinfoSeesEveryExportAndWhatItCan() throws IOException {
+  void nbdinfoListsEveryExportAndItsCapabilities() throws IOException {
     served.createVolume("vol1", SIZE);
     served.createSnapshot("snap", "vol0");
     String list = nbdinfo("--list", "--json", "nbd+unix:///?socket=" + served.socket());
@@ -75,7 +75,7 @@ public class LibnbdReadsOurExportIT {
   }
 
   @Test
-  void theMapTellsHolesFromData() throws IOException {
+  void mapDistinguishesHolesFromData() throws IOException {
     try (var device = served.open("vol0")) {
       device.write(MIB, MemorySegment.ofArray(DeviceContents.random(new Random(1), (int) MIB)));
     }
@@ -131,7 +131,7 @@ public class LibnbdReadsOurExportIT {
   }
 
   @Test
-  void everyCommandAndFlagDoesWhatTheProtocolSays() {
+  void everyCommandAndFlagFollowsProtocol() {
     var script =
         """
         import errno

@@ -57,7 +57,7 @@ class MountByNbdClientIT {
   }
 
   @Test
-  void filesAreThereAgainAndADeviceOfOthersIsLeftAlone() throws IOException {
+  void filesPersistAndForeignDeviceIsUntouched() throws IOException {
     lumeo("volume mount vol0 /mnt --fs ext4");
     guest
         .shell("echo 'by nbd' >/mnt/note; grep '^/dev/nbd0 /mnt ext4' /proc/mounts")
@@ -81,10 +81,10 @@ class MountByNbdClientIT {
         .expectSuccess();
     lumeo("volume umount vol0");
     guest.shell("test -e /sys/block/nbd0/pid && nbd-client -d /dev/nbd0").expectSuccess();
-    itIsEncryptedAsTheManualSays();
+    encryptionWorksAsDocumented();
   }
 
-  private void itIsEncryptedAsTheManualSays() throws IOException {
+  private void encryptionWorksAsDocumented() throws IOException {
     var page = Path.of(System.getProperty("lumeo.root"), "docs/how-to/volumes.md");
     var blocks = Pattern.compile("(?s)```text\n(.*?)```").matcher(Files.readString(page));
     guest.loadEncryption();

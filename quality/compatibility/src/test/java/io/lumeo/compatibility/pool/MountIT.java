@@ -86,7 +86,7 @@ class MountIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
-  void filesAreThereAgainWhenTheVolumeIsMountedAgain(String fileSystem) throws Exception {
+  void filesPersistAcrossRemount(String fileSystem) throws Exception {
     var content = Files.createDirectory(scratch.resolve("content"));
     FileSystemImage.fill(content, new Random(7), 60);
 
@@ -117,7 +117,7 @@ class MountIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
-  void aSnapshotIsMountedReadOnlyBesideItsOrigin(String fileSystem) throws Exception {
+  void snapshotIsMountedReadOnlyAlongsideOrigin(String fileSystem) throws Exception {
     lumeo.mount("v", mountPoint, "--fs", fileSystem);
     Files.writeString(mountPoint.resolve("note"), "as it was");
     ExternalTool.named("fsfreeze").run("--freeze", mountPoint).expectSuccess();
@@ -138,7 +138,7 @@ class MountIT {
 
   /// The capability only lets the user reach this checkout and the pool.
   @Test
-  void anOrdinaryUserIsToldThatMountingRequiresRoot() {
+  void unprivilegedMountReportsThatRootIsRequired() {
     var result =
         ExternalTool.named("setpriv")
             .run(
@@ -172,7 +172,7 @@ class MountIT {
   }
 
   @Test
-  void whatIsMountedIsNotChangedUnderTheFileSystem() {
+  void mountedVolumeIsNotChangedUnderFileSystem() {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     lumeo.run("snapshot", "create", "v", "s").expectSuccess();
 
@@ -198,7 +198,7 @@ class MountIT {
   }
 
   @Test
-  void aFileSystemIsNotMadeOverAnother() throws IOException {
+  void existingFileSystemIsNotReformatted() throws IOException {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     lumeo.umount("v");
 
@@ -250,7 +250,7 @@ class MountIT {
   }
 
   @Test
-  void setuidProgramsAndDeviceFilesWorkOnlyWhenAskedFor() throws Exception {
+  void setuidProgramsAndDeviceFilesRequireOptIn() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     ExternalTool.named("install")
         .run("-m", "4755", "-o", OTHER_USER, ExternalTool.find("id"), mountPoint)

@@ -56,7 +56,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   }
 
   @Test
-  void thePartitionsOfAMachinesDiskAreVerifiedAndGiveTheirFilesBack(@TempDir Path out)
+  void vmDiskPartitionsAreVerifiedAndFilesRestored(@TempDir Path out)
       throws Exception {
     served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
     var machine = served.system().inventory().volume("pool/machine").orElseThrow();

@@ -36,7 +36,7 @@ class OwnPoolInspectionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
-  void aPoolWithoutAFreeBlockGivesAFileBackServedAndStopped(String fileSystem) throws IOException {
+  void fileIsRestoredFromFullPoolOnlineAndOffline(String fileSystem) throws IOException {
     run("pool", "create", "--data-size", "128M", "--meta-size", "8M", "--error-if-no-space");
     try (var lumeo = LumeoUpProcess.in(pool)) {
       takeSnapshotWithDirtyLog(lumeo, fileSystem);
@@ -94,7 +94,7 @@ class OwnPoolInspectionIT {
   }
 
   @Test
-  void whatAKilledVerificationHasLeftIsTakenDown() throws IOException {
+  void leftoversOfKilledVerificationAreCleanedUp() throws IOException {
     var finish = "lumeo plan finish $(lumeo plan list | grep -oE -m1 '[0-9A-Z]{26}')";
     var killed =
         verifyUntil("kill -KILL 0", "cat /sys/block/loop*/size; " + finish).expectSuccess();

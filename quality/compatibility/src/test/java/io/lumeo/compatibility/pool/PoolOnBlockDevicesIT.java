@@ -62,7 +62,7 @@ class PoolOnBlockDevicesIT {
   }
 
   @Test
-  void itIsMadeServedSnapshottedGrownAndCleanInTheEnd() throws IOException {
+  void poolIsCreatedServedSnapshottedExtendedAndStaysClean() throws IOException {
     assertThat(lumeo("pool", "create").expectSuccess().stdout())
         .contains("pool of 64 MiB with 64 KiB blocks created");
     ThinTools.expectClean(metadata.device());
@@ -114,7 +114,7 @@ class PoolOnBlockDevicesIT {
   }
 
   @Test
-  void withoutACatalogNothingIsMade() throws IOException {
+  void nothingIsCreatedWithoutCatalog() throws IOException {
     var refused =
         InProcessCli.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
             .expectExit(2);
@@ -125,7 +125,7 @@ class PoolOnBlockDevicesIT {
   }
 
   @Test
-  void whatHoldsAPoolIsNotMadeOver() throws IOException {
+  void existingPoolIsNotOverwritten() throws IOException {
     lumeo("pool", "create").expectSuccess();
     byte[] before;
     try (var device = FileDevice.open(metadata.device(), FileDevice.AccessMode.READ_ONLY)) {

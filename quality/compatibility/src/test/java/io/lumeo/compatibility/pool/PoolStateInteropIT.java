@@ -61,7 +61,7 @@ class PoolStateInteropIT {
   }
 
   @Test
-  void aPoolThatWeGrewIsGrownThere() throws IOException {
+  void kernelSeesPoolExtendedByLumeo() throws IOException {
     OpenPool.format(metadata, 8 * MIB, data, 32 * MIB, BLOCK);
     String written;
     try (var open = OpenPool.on(metadata, data)) {
@@ -116,7 +116,7 @@ class PoolStateInteropIT {
   }
 
   @Test
-  void aPoolThatNeedsACheckSaysSoThereAndIsWritableAfterIt() throws IOException {
+  void kernelReportsNeedsCheckAndPoolIsWritableAfterCheck() throws IOException {
     var failing = new CrashingDisk(8 * MIB);
     var blocks = new MemoryDevice(32 * MIB);
     ThinPool.format(failing, blocks, BLOCK);
@@ -263,7 +263,7 @@ class PoolStateInteropIT {
   }
 
   @Test
-  void aDeviceOverAnExternalOriginReadsTheSameHereAndThere() throws IOException {
+  void deviceWithExternalOriginReadsSameInLumeoAndKernel() throws IOException {
     long originBytes = 10 * MIB + 40 * 1024;
     var origin = directory.resolve("origin");
     Files.write(origin, DeviceContents.random(new Random(3), (int) originBytes));

@@ -45,7 +45,7 @@ public class QemuReadsOurExportIT {
   }
 
   @Test
-  void anImageConvertedToUsComparesEqualAndComesBack() throws IOException {
+  void imageConvertedToExportComparesEqualAndRoundTrips() throws IOException {
     var image = sparseImage();
     qemuImg("convert", "-n", "-W", "-m", 8, "-f", "raw", "-O", "raw", image, served.uri("vol0"));
     qemuImg("compare", "-f", "raw", "-F", "raw", image, served.uri("vol0"));
@@ -65,7 +65,7 @@ public class QemuReadsOurExportIT {
   }
 
   @Test
-  void theMapShowsWhatIsAllocated() {
+  void mapShowsAllocatedRanges() {
     qemuIo("vol0", "write -P 1 10M 1M");
     qemuIo("vol0", "write -P 2 100M 64k");
     String map = qemuImg("map", "-f", "raw", served.uri("vol0")).stdout();
@@ -96,7 +96,7 @@ public class QemuReadsOurExportIT {
   }
 
   @Test
-  void whatIsDiscardedOrZeroedReadsAsZeroes() throws IOException {
+  void discardedOrZeroedRangesReadAsZeroes() throws IOException {
     qemuIo("vol0", "write -P 0x77 0 8M");
     qemuIo("vol0", "discard 1M 1M", "read -P 0 1M 1M", "read -P 0x77 2M 1M");
     qemuIo("vol0", "write -z 3000k 1000k", "read -P 0 3000k 1000k", "read -P 0x77 4000k 100k");

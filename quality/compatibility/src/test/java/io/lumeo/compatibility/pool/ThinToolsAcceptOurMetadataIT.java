@@ -138,7 +138,7 @@ class ThinToolsAcceptOurMetadataIT {
   }
 
   @Test
-  void whatTheirDumpOfOurDumpRestoresIsTheSamePool() throws IOException {
+  void dumpRoundTripThroughThinToolsRestoresSamePool() throws IOException {
     var xml = directory.resolve("ours.xml");
     try (var out = Files.newOutputStream(xml)) {
       OfflineMetadataTools.dump(files, out, PoolProgressMonitor.NONE);
@@ -187,7 +187,7 @@ class ThinToolsAcceptOurMetadataIT {
 
   /// Uses both versions, because real hosts have Debian 12's.
   @Test
-  void theirDeltaSeesTheChangesBetweenSnapshotsThatWeTell() throws IOException {
+  void thinDeltaMatchesLumeoSnapshotDelta() throws IOException {
     try (var volumes = ThinVolumeManager.open(files, null)) {
       for (int id = 1; id <= 4; id++) {
         volumes.freeze(new ThinId(id));

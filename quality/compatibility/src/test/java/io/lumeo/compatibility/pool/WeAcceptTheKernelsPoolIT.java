@@ -33,7 +33,7 @@ class WeAcceptTheKernelsPoolIT {
   @TempDir Path directory;
 
   @Test
-  void itsFileSystemsAreReadChangedAndGivenBack() throws IOException {
+  void fileSystemsAreReadModifiedAndReturnedToKernel() throws IOException {
     var files = emptyFiles();
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(2), 80);
@@ -140,7 +140,7 @@ class WeAcceptTheKernelsPoolIT {
   }
 
   @Test
-  void aPoolWhoseKernelLostPowerHasWhatItSynced() throws IOException {
+  void kernelPoolKeepsSyncedDataAfterPowerLoss() throws IOException {
     var files = emptyFiles();
     var payload =
         Files.write(directory.resolve("payload"), DeviceContents.random(new Random(6), 1 << 20));
@@ -190,7 +190,7 @@ class WeAcceptTheKernelsPoolIT {
   }
 
   @Test
-  void aPoolItOnlyFormattedIsOursToUse() throws IOException {
+  void emptyPoolFormattedByKernelIsUsable() throws IOException {
     var files = emptyFiles();
     KernelPool.activate(files.metadata(), files.data(), BLOCK).close();
     try (var volumes = ThinVolumeManager.open(files, null)) {

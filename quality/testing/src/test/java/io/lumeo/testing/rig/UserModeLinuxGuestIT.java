@@ -20,7 +20,7 @@ class UserModeLinuxGuestIT {
   @TempDir Path directory;
 
   @Test
-  void theKernelMakesAPoolThatThinCheckAccepts() throws IOException {
+  void kernelCreatesPoolThatThinCheckAccepts() throws IOException {
     var metadata = file("pool.meta", 4 * MIB);
     var data = file("pool.data", 256 * MIB);
     try (var guest = UserModeLinuxGuest.boot(List.of(metadata, data))) {
@@ -57,7 +57,7 @@ class UserModeLinuxGuestIT {
   }
 
   @Test
-  void lvmMakesVolumesThere() throws IOException {
+  void lvmCreatesVolumesInGuest() throws IOException {
     var disk = file("pv", 300 * MIB);
     try (var guest = UserModeLinuxGuest.boot(List.of(disk))) {
       guest.run("pvcreate", guest.disk(0)).expectSuccess();
@@ -71,7 +71,7 @@ class UserModeLinuxGuestIT {
   }
 
   @Test
-  void whatACommandSaysAndAnswersIsReported() throws IOException {
+  void commandOutputAndExitCodeAreReported() throws IOException {
     try (var guest = UserModeLinuxGuest.boot(List.of())) {
       var result =
           guest.run("sh", "-c", "echo \"$1\"; echo wrong >&2; exit 3", "sh", "it's \"so\"");
@@ -116,7 +116,7 @@ class UserModeLinuxGuestIT {
   }
 
   @Test
-  void whatWaitsForASuspendedDeviceIsStuck() throws Exception {
+  void commandWaitingOnSuspendedDeviceIsStuck() throws Exception {
     try (var guest = UserModeLinuxGuest.boot(List.of(file("disk", 16 * MIB)))) {
       guest
           .shell(

@@ -25,7 +25,7 @@ class SnapshotDeltaTest {
   }
 
   @Test
-  void wholeSectorsStayAsTheyAre() {
+  void fullSectorsAreUnchanged() {
     var delta =
         new SnapshotDelta(List.of(new VolumeRange(512, 1024)), List.of(new VolumeRange(1536, 512)));
 

@@ -292,7 +292,7 @@ public class RemedyAdvisorTest {
   }
 
   @Test
-  void theToolsOfAnotherHostAreRunThere() {
+  void remoteHostToolsRunOnThatHost() {
     var far = accepting.withShell(new HostShell("me@db1", true)).withSnapshotSpace(Map.of());
     says(
         List.of(
@@ -364,7 +364,7 @@ public class RemedyAdvisorTest {
   }
 
   @Test
-  void theCommandIsMadeFromTheChange() {
+  void commandIsDerivedFromChange() {
     says(accepting.extendVolume(DATA), "resize-volume vg/data 6G --sudo");
     says(accepting.propose(new Change.GrowFileSystem("data")), "resize-volume vg/data --sudo");
     says(
@@ -375,7 +375,7 @@ public class RemedyAdvisorTest {
   }
 
   @Test
-  void aRemedyHoldsItsWholeChange() {
+  void remedyContainsCompleteChange() {
     for (var change :
         List.of(
             new Change.ExtendPoolMetadata("thin", MIB + 512),

@@ -43,7 +43,7 @@ class SpaceImpactEstimatorTest {
   }
 
   @Test
-  void blocksThatASiblingSharesAreNotPromisedAsFreed() throws ClusterException {
+  void blocksSharedWithSiblingAreNotCountedAsFreed() throws ClusterException {
     cluster.change(create("v", EXTENT, options(3, false)));
     cluster.write("v", 0, 0, 1);
     cluster.change(cloneOf("v", "c", false));

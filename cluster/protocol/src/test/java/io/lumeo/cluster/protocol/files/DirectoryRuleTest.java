@@ -26,7 +26,7 @@ class DirectoryRuleTest {
   }
 
   @Test
-  void anEditChangesOnlyWhatItNames() throws Exception {
+  void editChangesOnlySpecifiedFields() throws Exception {
     var coded = new DirectoryRuleUpdate(null, null, null, "6+3", null, 100L).applyTo("a/", outer);
     var edited = new DirectoryRuleUpdate(null, null, 2, null, null, null).applyTo("a/", coded);
     assertThat(edited.keepVersions()).hasDays(7);

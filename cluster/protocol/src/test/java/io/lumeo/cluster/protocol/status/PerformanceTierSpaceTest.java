@@ -18,7 +18,7 @@ class PerformanceTierSpaceTest {
   }
 
   @Test
-  void thinGetsWhatPinnedExtentsDoNotOccupy() {
+  void thinGetsSpaceUnusedByPinnedExtents() {
     var tier = new PerformanceTierSpace(new DatanodeStatus.TierUsage(100, 30, 25, 20), 20, 40, 5);
     assertEquals(25, tier.thickAllocatedBytes());
     assertEquals(40, tier.thickOccupiedBytes());
