@@ -29,6 +29,6 @@ module io.lumeo.cli {
 
   provides io.lumeo.pools.PoolCommandFormatter with
       io.lumeo.cli.pools.CliPoolCommandFormatter;
-  provides io.lumeo.problem.CommandFormatter with
+  provides io.lumeo.problem.RemedyCommandFormatter with
       io.lumeo.cli.CliCommandFormatter;
 }

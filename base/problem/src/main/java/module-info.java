@@ -7,5 +7,5 @@ module io.lumeo.problem {
 
   exports io.lumeo.problem;
 
-  uses io.lumeo.problem.CommandFormatter;
+  uses io.lumeo.problem.RemedyCommandFormatter;
 }

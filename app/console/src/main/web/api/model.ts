@@ -87,7 +87,7 @@ export interface Migration {
 }
 
 /** The result of a finished migration. */
-export interface MovedVolume {
+export interface MigrationResult {
   /** The address of the new volume, for commands. */
   volume: string;
   /** Null for a host that is not in the configuration. */
@@ -249,7 +249,7 @@ export type Bucket = 'last' | 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearl
 export type Retention = Partial<Record<Bucket, number | null>>;
 
 /** @property local the wall-clock time in the policy's time zone */
-export interface NextRun {
+export interface UpcomingPolicyRun {
   scheduled: string;
   due: string;
   local: string;
@@ -268,11 +268,11 @@ export interface Policy {
   lastRun: { at: string; result: string | null; reason: string | null; system: string } | null;
   /** The time up to which each target is current; unset if nothing has been replicated yet. */
   copies: { system: string; target: string; pool: string | null; upTo: string | null }[];
-  next: NextRun[];
+  next: UpcomingPolicyRun[];
 }
 
 export interface PolicyPreview {
-  next: NextRun[];
+  next: UpcomingPolicyRun[];
   calendar: { date: string; kept: { at: string; until: string | null; reasons: string[] }[] }[];
   /** The time at which the calendar is cut off; null if it is complete. */
   truncatedAt: string | null;

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'react';
 import { useResource } from '../api/live.ts';
-import type { Migration, MovedVolume, Task, Volume } from '../api/model.ts';
+import type { Migration, MigrationResult, Task, Volume } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
@@ -64,7 +64,7 @@ function Start({ volume, onClose }: Of & Closing) {
 export function Moving({ volume }: Of) {
   const migration = useMigration(volume);
   const moved = useResource<Task[]>('/tasks?verb=migration.finish&state=done')
-    .data?.map(({ result }) => result as MovedVolume | null)
+    .data?.map(({ result }) => result as MigrationResult | null)
     .find((result) => result?.oldUuid === volume.uuid);
   return migration ? <UnderWay migration={migration} name={volume.name} /> : moved && <Moved moved={moved} />;
 }
@@ -132,7 +132,7 @@ function Cancel({ migration, name, onClose }: EndProps) {
   );
 }
 
-function Moved({ moved }: { moved: MovedVolume }) {
+function Moved({ moved }: { moved: MigrationResult }) {
   const { t } = useMessages();
   const link = moved.system !== null && <Link href={to('volumes', moved.system, moved.uuid)}>{t.migration.showNew}</Link>;
   return (

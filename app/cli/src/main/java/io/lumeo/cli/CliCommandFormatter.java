@@ -1,14 +1,14 @@
 package io.lumeo.cli;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.problem.CommandFormatter;
+import io.lumeo.problem.RemedyCommandFormatter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Formats remedies as `lumeo` command lines. Stateless.
-public final class CliCommandFormatter implements CommandFormatter {
+public final class CliCommandFormatter implements RemedyCommandFormatter {
   /// An argument with its option, if it has one. Both are omitted if the argument is unset.
   private static final Pattern ARGUMENT = Pattern.compile("((?: --[\\w-]+)? )\\{(\\w+)}");
 

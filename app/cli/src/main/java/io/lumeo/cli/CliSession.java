@@ -1,13 +1,13 @@
 package io.lumeo.cli;
 
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -16,24 +16,24 @@ import org.jspecify.annotations.Nullable;
 /// The state that all commands share. It turns options into a service context and prints common
 /// kinds of results. Each `print` method returns the exit code.
 public record CliSession(ProcessEnvironment environment, CliConsole console, StopSignal stop) {
-  public LocalServiceContext context(ConfigurationOptions options) {
+  public LocalServiceContext context(CliConfigurationOptions options) {
     return context(options, false);
   }
 
   /// The context of a command that asks for confirmation.
   ///
   /// @param yes whether `--yes` was given
-  public LocalServiceContext context(ConfigurationOptions options, boolean yes) {
+  public LocalServiceContext context(CliConfigurationOptions options, boolean yes) {
     return context(options.selector(), options.output(), options.isDryRun(), yes);
   }
 
   public LocalServiceContext context(
-      SystemSelector selector, OutputOption output, boolean dryRun, boolean yes) {
+      StorageSystemSelector selector, OutputOption output, boolean dryRun, boolean yes) {
     return new LocalServiceContext(
         environment, selector, new ConsoleInteraction(this, output, dryRun, yes));
   }
 
-  public LocalServiceContext context(ChangeOptions options) {
+  public LocalServiceContext context(CliChangeOptions options) {
     var requester =
         new ConsoleInteraction(this, options.output(), options.dryRun, options.isConfirmed()) {
           @Override
@@ -47,18 +47,18 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
           }
 
           @Override
-          public void onPartialCompletion(ChangeReport report) {
+          public void onPartialCompletion(ChangeSetResult report) {
             print(options, report);
           }
         };
     return new LocalServiceContext(environment, options.selector(), requester);
   }
 
-  public ResultPrinter printer(ConfigurationOptions options) {
+  public ResultPrinter printer(CliConfigurationOptions options) {
     return options.output().to(console);
   }
 
-  public int print(ChangeOptions options, ChangeReport report) {
+  public int print(CliChangeOptions options, ChangeSetResult report) {
     var printer = printer(options);
     if (!options.dryRun) {
       printer.document(
@@ -76,21 +76,21 @@ public record CliSession(ProcessEnvironment environment, CliConsole console, Sto
     return (isEmpty ? ExitCode.OK : ExitCode.WOULD_CHANGE).code();
   }
 
-  public int print(ConfigurationOptions options, List<OperationResult> results) {
+  public int print(CliConfigurationOptions options, List<OperationResult> results) {
     var lines = results.stream().map(OperationResultRow::of).toList();
     printer(options).list(lines, OperationResultRow.COLUMNS);
     return OperationResultRow.exitCode(lines);
   }
 
   public <T extends Record> int print(
-      ConfigurationOptions options, HostResults<T> results, List<Column<T>> columns) {
+      CliConfigurationOptions options, HostResults<T> results, List<Column<T>> columns) {
     printer(options).list(results.rows(), columns);
     return ExitCode.overall(results);
   }
 
   /// Prints `would` in a dry run, otherwise `done` or the result. Returns the exit code.
   public int finish(
-      ConfigurationOptions options, String would, String done, @Nullable Object result) {
+      CliConfigurationOptions options, String would, String done, @Nullable Object result) {
     if (options.isDryRun()) {
       return printer(options).dryRun(would);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.service.ProgressKind;
-import io.lumeo.service.ProgressScope;
+import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
 import java.io.IOException;
@@ -52,7 +52,7 @@ class ConsoleInteraction implements UserInteraction {
   }
 
   @Override
-  public ProgressScope progress(ProgressKind activity) {
+  public CloseableProgressMonitor progress(ProgressKind activity) {
     var console = session.console();
     boolean watched = output.showsProgress(console);
     if (activity == ProgressKind.STEPS) {

@@ -4,7 +4,7 @@ import picocli.CommandLine.Option;
 
 /// The options of a command that can lose data, and then asks first.
 
-public class DestructiveChangeOptions extends ChangeOptions {
+public class DestructiveChangeOptions extends CliChangeOptions {
   @Option(
       names = {"-y", "--yes"},
       description = "Do not ask for confirmation.")

@@ -144,7 +144,7 @@ public final class LumeoCommand {
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.usageErrorHandler())
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
-    UsageLayout.applyTo(line);
+    HelpLayout.applyTo(line);
     return line;
   }
 

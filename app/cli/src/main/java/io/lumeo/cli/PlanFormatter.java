@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.agent.change.ChangeResult;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -29,7 +29,7 @@ public final class PlanFormatter {
   }
 
   /// Formats applied changes: the summary if it is complete, otherwise their effects.
-  static List<String> report(ChangeReport report) {
+  static List<String> report(ChangeSetResult report) {
     var results = report.results();
     var applied = results.stream().filter(result -> !result.plan().isEmpty()).toList();
     var summary = report.summary();

@@ -3,9 +3,9 @@ package io.lumeo.cli;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.EnvironmentVariables;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.PoolLocation;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -38,7 +38,7 @@ public class PoolLocationOptions {
   /// @throws IOException if the default directory is unreadable or untrusted
   public Path directory() throws IOException {
     if (directory == null) {
-      directory = PoolDirectories.defaultDirectory(variables);
+      directory = PoolDirectoryLocator.defaultDirectory(variables);
       isDefault = true;
     }
     return directory;
@@ -80,8 +80,8 @@ public class PoolLocationOptions {
   /// These options as a selector.
   ///
   /// @param configuration null for the default
-  public SystemSelector selector(@Nullable Path configuration) {
-    return new SystemSelector(
+  public StorageSystemSelector selector(@Nullable Path configuration) {
+    return new StorageSystemSelector(
         Optional.ofNullable(isDefault ? null : directory),
         configuration,
         Optional.empty(),

@@ -1,12 +1,12 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.ProgressScope;
+import io.lumeo.service.CloseableProgressMonitor;
 import java.io.PrintWriter;
 import java.util.function.BooleanSupplier;
 
 /// A one-line terminal progress bar, which is erased when it is closed. Thread-safe.
 
-public final class ProgressBar implements ProgressScope {
+public final class ProgressBar implements CloseableProgressMonitor {
   private static final int WIDTH = 30;
 
   /// Keeps the line within 80 columns; a wrapped line cannot be redrawn.

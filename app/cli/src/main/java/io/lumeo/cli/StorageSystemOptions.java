@@ -1,13 +1,13 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The options that choose a storage system when an address names none.
-public class StorageSystemOptions extends HostOptions {
+public class StorageSystemOptions extends CliHostOptions {
   /// The help of `--state`.
   public static final String STATE =
       "Directory for plans and locks (default: $LUMEO_STATE, then the configured one, then"
@@ -22,7 +22,7 @@ public class StorageSystemOptions extends HostOptions {
   public StorageSystemOptions() {}
 
   @Override
-  public SystemSelector selector() {
+  public StorageSystemSelector selector() {
     return super.selector().withFiles(state, fileOptions.paths());
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.ProgressScope;
+import io.lumeo.service.CloseableProgressMonitor;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -10,7 +10,7 @@ import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
 /// A progress line: bytes transferred, rate and time left.
-final class TransferProgressDisplay implements ProgressScope {
+final class TransferProgressDisplay implements CloseableProgressMonitor {
   private static final long REDRAWN_EVERY_NANOS = Duration.ofMillis(250).toNanos();
   private static final long LOGGED_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
 

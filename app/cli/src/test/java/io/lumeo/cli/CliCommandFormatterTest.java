@@ -3,7 +3,7 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.alerts.PrometheusRules;
+import io.lumeo.alerts.PrometheusRuleRenderer;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
@@ -47,7 +47,7 @@ class CliCommandFormatterTest {
 
   @Test
   void theRulesForPrometheusAreThoseOfTheTable() throws IOException {
-    var yaml = PrometheusRules.yaml(BuiltInAlertRules.defaults());
+    var yaml = PrometheusRuleRenderer.yaml(BuiltInAlertRules.defaults());
     var file = RepositoryPaths.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
     if (Boolean.getBoolean("rewrite")) {
       Files.writeString(file, yaml);

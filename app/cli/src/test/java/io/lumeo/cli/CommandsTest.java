@@ -6,7 +6,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.common.json.Json;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
@@ -304,7 +304,7 @@ class CommandsTest {
     for (var denial :
         List.of(
             new AccessDeniedException(file.toString()),
-            new StateException("no permission", new AccessDeniedException(file.toString())),
+            new StateDatabaseException("no permission", new AccessDeniedException(file.toString())),
             StorageException.Denied.forPath(file))) {
       var text = new StringWriter();
       var out = new PrintWriter(text);

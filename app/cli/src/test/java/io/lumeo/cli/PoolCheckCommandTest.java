@@ -6,7 +6,7 @@ import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.MetadataFileCorruptor;
 import io.lumeo.thin.volume.PoolFiles;
@@ -151,7 +151,7 @@ class PoolCheckCommandTest {
   void repairRunsOnlyIfAudited() throws IOException {
     metadata.damageFirstLeaf();
     String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
-    PoolConfiguration.prepare(directory);
+    PoolConfigFiles.prepare(directory);
     var record = Files.createDirectory(directory.resolve("state/audit.jsonl"));
     assertThat(CommandLineFixture.run(null, words).err()).contains("cannot be audited");
     assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystem;
@@ -45,7 +45,7 @@ class PoolPlanCommandsTest {
       volumes.createSnapshot("s", "v", Set.of(VolumeTags.MANAGED));
     }
     system =
-        new DirectoryPoolSystem(
+        new DirectoryPoolStorageSystem(
             "pool", directory, directory.resolve("state"), InstantSource.system(), new Random(1));
   }
 

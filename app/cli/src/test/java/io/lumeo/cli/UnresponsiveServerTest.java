@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.OwnerToken;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -43,7 +43,7 @@ class UnresponsiveServerTest {
 
   private void describe(int port) throws IOException {
     OwnerToken.readOrCreate(directory);
-    new RunningServer(
+    new RunningServerInfo(
             INSTANCE,
             ProcessHandle.current().pid(),
             "127.0.0.1",

@@ -32,7 +32,7 @@ final class ChangeRequestHandler {
   private final RequestAuditor auditor;
   private final @Nullable TaskManager tasks;
   private final @Nullable IdempotencyCache idempotencyCache;
-  private final AccountBulkheads bulkheads;
+  private final AccountConcurrencyLimiter bulkheads;
   private final List<ReentrantLock> locks =
       Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
@@ -43,7 +43,7 @@ final class ChangeRequestHandler {
       RequestAuditor auditor,
       @Nullable TaskManager tasks,
       @Nullable IdempotencyCache idempotencyCache,
-      AccountBulkheads bulkheads) {
+      AccountConcurrencyLimiter bulkheads) {
     this.router = router;
     this.auditor = auditor;
     this.tasks = tasks;
@@ -144,7 +144,7 @@ final class ChangeRequestHandler {
               // Tasks are visible to all users.
               return route.role() == UserRole.ADMINISTRATOR ? null : response.recordableTree();
             });
-    return ApiResponse.accepted(TaskResources.TASKS + "/" + task.id(), task);
+    return ApiResponse.accepted(TaskEndpoints.TASKS + "/" + task.id(), task);
   }
 
   /// Field updates are serialized per object, or two could both match the same version. Other

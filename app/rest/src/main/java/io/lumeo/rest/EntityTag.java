@@ -4,7 +4,7 @@ import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.util.Arrays;
@@ -21,7 +21,7 @@ final class EntityTag {
   /// Runs a read-only call, and adds an ETag if the response is a single object.
   static ApiResponse respondWithTag(ApiRoute route, RequestContext call) throws IOException {
     var response = route.handle(call);
-    return route.responseBody() instanceof BodyType.JsonObject
+    return route.responseBody() instanceof HttpBodyType.JsonObject
             && !route.isMutating()
             && response.status() == 200
         ? of(route, response.recordableTree())

@@ -7,7 +7,7 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -48,7 +48,7 @@ final class IdempotencyCache {
   /// Distinguishes running requests from those interrupted by a crash.
   private final String run = UUID.randomUUID().toString();
 
-  IdempotencyCache(StateDatabase database, InstantSource clock) throws StateException {
+  IdempotencyCache(StateDatabase database, InstantSource clock) throws StateDatabaseException {
     database.migrate("replies", SCRIPTS);
     this.database = database;
     this.clock = clock;

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
@@ -77,14 +77,14 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
         .build();
   }
 
-  private static void writeExports(OutputStream out, ThinPoolView pool, List<ExportView> exports)
+  private static void writeExports(OutputStream out, ThinPoolView pool, List<NbdExportView> exports)
       throws IOException {
-    Function<ExportView, Labels> labels =
+    Function<NbdExportView, Labels> labels =
         one -> Labels.of("pool", pool.name(), "export", one.name());
     var all = new MetricFamilyBuilder<>("export", exports, labels);
     write(
         out,
-        all.gauge("connections", "NBD clients that use the export.", ExportView::connectionCount));
+        all.gauge("connections", "NBD clients that use the export.", NbdExportView::connectionCount));
     // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
     var active =
         exports.stream()

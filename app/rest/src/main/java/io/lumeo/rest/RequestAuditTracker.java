@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpServerRequest;
@@ -134,7 +134,7 @@ final class RequestAuditTracker {
 
   /// The name of the object to create; empty if there is none.
   private String requestedName() throws IOException {
-    var hasBody = isCreation() && !(route.requestBody() instanceof BodyType.NoBody);
+    var hasBody = isCreation() && !(route.requestBody() instanceof HttpBodyType.NoBody);
     return hasBody && Json.at(Json.read(request.body().bytes()), "name") instanceof String name
         ? name
         : "";

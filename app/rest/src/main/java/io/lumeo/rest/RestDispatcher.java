@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
@@ -20,7 +20,7 @@ record RestDispatcher(
     RequestRouter router,
     ChangeRequestHandler changes,
     ConsoleAssetHandler console,
-    AccountBulkheads bulkheads,
+    AccountConcurrencyLimiter bulkheads,
     SlowRequestLog slow)
     implements HttpServer.Handler {
   /// Matches the paths that do not belong to the console.
@@ -93,7 +93,7 @@ record RestDispatcher(
   private ApiResponse read(HttpServerRequest request, ApiRoute route, RequestContext call)
       throws IOException {
     if (route.role() == null
-        || route.responseBody().equals(new BodyType.RawBody(ServerEventBus.MEDIA_TYPE))) {
+        || route.responseBody().equals(new HttpBodyType.RawBody(ServerEventBus.MEDIA_TYPE))) {
       return EntityTag.respondWithTag(route, call);
     }
     if (request.isMutating()) {

@@ -14,7 +14,7 @@ import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.OwnerToken;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
 /// The [HttpServer] passes each request to the [RestDispatcher], where the
 /// [io.lumeo.http.RequestAuthenticator] identifies the caller and the [RequestRouter] selects the
 /// route. Changes run through [ChangeRequestHandler], and other requests through
-/// [AccountBulkheads].
+/// [AccountConcurrencyLimiter].
 public final class RestServer implements AutoCloseable {
 
   private final ServerEventBus events;
   private final @Nullable TaskManager tasks;
-  private final AccountBulkheads bulkheads = new AccountBulkheads();
+  private final AccountConcurrencyLimiter bulkheads = new AccountConcurrencyLimiter();
   private final List<ApiRoute> routes;
   private final HttpServer server;
   private final InetSocketAddress address;
@@ -108,7 +108,7 @@ public final class RestServer implements AutoCloseable {
     private final OwnerToken token;
     private final String instance;
     private final String version;
-    private final List<ResourceGroup> groups = new ArrayList<>();
+    private final List<EndpointGroup> groups = new ArrayList<>();
     private final List<ApiResponse.BodyWriter> metrics = new ArrayList<>();
     private final Set<String> names = new HashSet<>();
     private @Nullable PoolHandle pool;
@@ -137,7 +137,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// Serves these resources too.
-    public Builder resources(ResourceGroup group) {
+    public Builder resources(EndpointGroup group) {
       groups.add(group);
       return this;
     }
@@ -174,8 +174,8 @@ public final class RestServer implements AutoCloseable {
     /// Enables idempotency keys.
     ///
     /// @param state open for writing, for as long as this serves
-    /// @throws StateException if the table cannot be created
-    public Builder state(StateDatabase state, InstantSource clock) throws StateException {
+    /// @throws StateDatabaseException if the table cannot be created
+    public Builder state(StateDatabase state, InstantSource clock) throws StateDatabaseException {
       replies = new IdempotencyCache(state, clock);
       return this;
     }
@@ -229,14 +229,14 @@ public final class RestServer implements AutoCloseable {
     /// The groups that describe all routes get the list while it is filled, and read it later.
     private List<ApiRoute> routes() {
       var all = new ArrayList<ApiRoute>();
-      all.addAll(new ServerResources(instance, version, pool, metrics, events, slow, all).routes());
+      all.addAll(new ServerStatusEndpoints(instance, version, pool, metrics, events, slow, all).routes());
       if (accounts != null) {
         var isEncrypted = open != null;
         all.addAll(
-            new AccountResources(accounts, provider, instance, version, isEncrypted, all).routes());
+            new AccountEndpoints(accounts, provider, instance, version, isEncrypted, all).routes());
       }
       if (tasks != null) {
-        all.addAll(new TaskResources(tasks).routes());
+        all.addAll(new TaskEndpoints(tasks).routes());
       }
       groups.forEach(group -> all.addAll(group.routes()));
       return all;

@@ -7,7 +7,7 @@ import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -64,9 +64,9 @@ public final class TaskManager implements AutoCloseable {
   /// Opens the tasks in a writable state database and recovers interrupted ones.
   ///
   /// @param events receives their progress
-  /// @throws StateException if the table cannot be created
+  /// @throws StateDatabaseException if the table cannot be created
   public static TaskManager open(StateDatabase database, ServerEventBus events, InstantSource clock)
-      throws StateException {
+      throws StateDatabaseException {
     var tasks = new TaskManager(new TaskStore(database), events, clock);
     tasks.recover();
     return tasks;

@@ -4,7 +4,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +24,7 @@ final class TaskStore {
 
   private final StateDatabase database;
 
-  TaskStore(StateDatabase database) throws StateException {
+  TaskStore(StateDatabase database) throws StateDatabaseException {
     database.migrate("tasks", SCRIPTS);
     this.database = database;
   }

@@ -90,7 +90,7 @@ class HttpLimitsTest {
     var impatient = ApiRoute.of("GET", "/api/soon", "", _ -> ApiResponse.noContent());
     serve(PATIENT, large(), impatient.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < AccountBulkheads.MAX_READS; i++) {
+    for (int i = 0; i < AccountConcurrencyLimiter.MAX_READS; i++) {
       assertThat(status(ask("GET /api/large", viewer))).isEqualTo(200);
     }
 
@@ -119,7 +119,7 @@ class HttpLimitsTest {
             .readOnly()
             .withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < AccountBulkheads.MAX_COMPUTATIONS; i++) {
+    for (int i = 0; i < AccountConcurrencyLimiter.MAX_COMPUTATIONS; i++) {
       ask("POST /api/long", viewer);
     }
     ask("POST /api/long", api.token.authorization());
@@ -228,16 +228,16 @@ class HttpLimitsTest {
         ApiRoute.of("POST", "/api/v1/slows", "", slow).requireRole(UserRole.VIEWER),
         quick.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
-    for (int i = 0; i < AccountBulkheads.MAX_CHANGES; i++) {
+    for (int i = 0; i < AccountConcurrencyLimiter.MAX_CHANGES; i++) {
       ask("POST /api/v1/slows", viewer);
     }
-    begun.acquire(AccountBulkheads.MAX_CHANGES);
+    begun.acquire(AccountConcurrencyLimiter.MAX_CHANGES);
 
     assertThat(status(ask("POST /api/v1/quicks", viewer))).isEqualTo(429);
     var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
     assertThat(api.sendAsOwner("POST", "/api/v1/systems/local/volumes", volume).statusCode())
         .isEqualTo(200);
-    end.release(AccountBulkheads.MAX_CHANGES);
+    end.release(AccountConcurrencyLimiter.MAX_CHANGES);
   }
 
   @Test

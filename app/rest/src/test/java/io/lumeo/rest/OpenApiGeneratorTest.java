@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.OpenApiGenerator;
 import io.lumeo.http.UserRole;
 import io.lumeo.storage.Inventory;
@@ -38,8 +38,8 @@ class OpenApiGeneratorTest {
                 ApiRoute.of("GET", "/open", "to all", _ -> ApiResponse.noContent()).permitAll(),
                 ApiRoute.of("POST", "/snapshots", "takes one", _ -> ApiResponse.noContent())
                     .requireRole(UserRole.ADMINISTRATOR)
-                    .consumes(BodyType.one(SnapshotRequest.class))),
-            ServerResources.info("1"));
+                    .consumes(HttpBodyType.one(SnapshotRequest.class))),
+            ServerStatusEndpoints.info("1"));
 
     assertThat(at(document, "components", "schemas", "SnapshotRequest").get("required"))
         .isEqualTo(List.of("name", "origin"));
@@ -59,11 +59,11 @@ class OpenApiGeneratorTest {
                 SnapshotDelta.class)
             .map(type ->
                 ApiRoute.of("POST", "/" + type.getSimpleName(), "", _ -> ApiResponse.noContent())
-                    .consumes(BodyType.one(type)))
+                    .consumes(HttpBodyType.one(type)))
             .toList();
 
     var schemas =
-        at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
+        at(OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")), "components", "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
         .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
@@ -78,11 +78,11 @@ class OpenApiGeneratorTest {
         Stream.of(Change.Trim.class, Trim.class)
             .map(type ->
                 ApiRoute.of("POST", "/" + type.getName(), "", _ -> ApiResponse.noContent())
-                    .consumes(BodyType.one(type)))
+                    .consumes(HttpBodyType.one(type)))
             .toList();
 
     var schemas =
-        at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
+        at(OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")), "components", "schemas");
 
     assertThat(at(schemas, "rest.OpenApiGeneratorTest.Trim").get("required"))
         .isEqualTo(List.of("other"));

@@ -5,14 +5,14 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.rest.operations.RestResourceGroups;
+import io.lumeo.rest.operations.RestEndpointRegistry;
 import io.lumeo.service.client.OwnerToken;
-import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.thin.PoolOptions;
@@ -39,8 +39,8 @@ import java.util.function.UnaryOperator;
 final class RestApiFixture implements AutoCloseable {
   static final long MIB = 1L << 20;
 
-  private static final ExportView EXPORT =
-      new ExportView(
+  private static final NbdExportView EXPORT =
+      new NbdExportView(
           "v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoCountersView.NONE);
 
   final HttpClient http = HttpClient.newHttpClient();
@@ -111,8 +111,8 @@ final class RestApiFixture implements AutoCloseable {
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
             new PoolStorageSystem("local", access, state, Clock.systemUTC(), new Random()),
             LocalCommandRunner.direct());
-    var systems = new SystemRegistry(Optional.empty(), Optional.of(host), state);
-    return http.pool(pool).resources(RestResourceGroups.ofStorage(systems, Optional.of(pool)));
+    var systems = new StorageSystemRegistry(Optional.empty(), Optional.of(host), state);
+    return http.pool(pool).resources(RestEndpointRegistry.ofStorage(systems, Optional.of(pool)));
   }
 
   String uri(String path) {

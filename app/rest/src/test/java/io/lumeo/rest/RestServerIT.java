@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.testing.rig.SmallTmpfs;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +23,8 @@ class RestServerIT extends RestServerTestBase {
       running("test").write(one);
       Files.copy(one.resolve("server.json"), other.resolve("server.json"));
 
-      assertThat(RunningServer.find(one)).isPresent();
-      assertThat(RunningServer.find(other)).isEmpty();
+      assertThat(RunningServerInfo.find(one)).isPresent();
+      assertThat(RunningServerInfo.find(other)).isEmpty();
     }
   }
 }

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.CancelingProgressRecorder;
 import io.lumeo.service.client.ClientTestAccess;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -205,7 +205,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(remote.details(local.pool().uuid()).get("transactionId"))
         .hasToString("18446744073709551615");
     assertThat(client().status()).isEqualTo(local.status());
-    assertThat(client().exports()).extracting(ExportView::connectionCount).containsExactly(3);
+    assertThat(client().exports()).extracting(NbdExportView::connectionCount).containsExactly(3);
   }
 
   @Test
@@ -305,7 +305,7 @@ class RestServerTest extends RestServerTestBase {
   @Test
   void aServerPlanIsNotAppliedLocally() throws Exception {
     var dir =
-        new DirectoryPoolSystem(
+        new DirectoryPoolStorageSystem(
             "far", directory, directory.resolve("here"), InstantSource.system(), new Random(1));
     running("test").write(directory);
     var plan = dir.plan(volume("v"));
@@ -639,13 +639,13 @@ class RestServerTest extends RestServerTestBase {
 
   @Test
   void aRunningServerIsFoundByItsDirectoryAndAStaleOneIsNot() throws Exception {
-    assertThat(RunningServer.find(directory)).isEmpty();
+    assertThat(RunningServerInfo.find(directory)).isEmpty();
 
     running("test").write(directory);
-    assertThat(RunningServer.find(directory)).hasValue(running("test"));
+    assertThat(RunningServerInfo.find(directory)).hasValue(running("test"));
 
     running("an earlier one").write(directory);
-    assertThat(RunningServer.find(directory)).isEmpty();
+    assertThat(RunningServerInfo.find(directory)).isEmpty();
 
     running("test").remove(directory);
     assertThat(directory.resolve("server.json")).exists();
@@ -665,7 +665,7 @@ class RestServerTest extends RestServerTestBase {
                 "(process %d) is running but not responding", ProcessHandle.current().pid());
       }
     }
-    assertThat(RunningServer.find(directory)).isEmpty();
+    assertThat(RunningServerInfo.find(directory)).isEmpty();
   }
 
   /// Otherwise commands on the copy would modify the original.
@@ -674,7 +674,7 @@ class RestServerTest extends RestServerTestBase {
     running("test").write(directory);
     Files.copy(directory.resolve("server.json"), copy.resolve("server.json"));
 
-    assertThat(RunningServer.find(copy)).isEmpty();
+    assertThat(RunningServerInfo.find(copy)).isEmpty();
   }
 
   /// For example, a server in a container with host networking.
@@ -683,25 +683,25 @@ class RestServerTest extends RestServerTestBase {
     var hidden = hidden(String.valueOf(NetworkNamespace.CURRENT));
     hidden.write(directory);
 
-    assertThat(RunningServer.find(directory)).hasValue(hidden);
+    assertThat(RunningServerInfo.find(directory)).hasValue(hidden);
   }
 
   @Test
   void aServerInAnotherNetworkNamespaceIsKnownByItsSocket() throws Exception {
     hidden("net:[1]").write(directory);
     try (var socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-      socket.bind(UnixDomainSocketAddress.of(directory.resolve(RunningServer.SOCKET)));
+      socket.bind(UnixDomainSocketAddress.of(directory.resolve(RunningServerInfo.SOCKET)));
 
-      assertThatThrownBy(() -> RunningServer.find(directory))
+      assertThatThrownBy(() -> RunningServerInfo.find(directory))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContainingAll("another network namespace", "podman exec");
     }
-    assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();
+    assertThat(RunningServerInfo.find(directory)).as("once it was killed").isEmpty();
   }
 
-  private RunningServer hidden(String namespace) {
+  private RunningServerInfo hidden(String namespace) {
     int port = server.address().getPort();
-    return new RunningServer(
+    return new RunningServerInfo(
         "test",
         Integer.MAX_VALUE,
         "127.0.0.1",

@@ -1,15 +1,15 @@
 package io.lumeo.rest;
 
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.ClientTestAccess;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.OwnerToken;
 import io.lumeo.service.client.PoolServerClient;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -43,7 +43,7 @@ abstract class RestServerTestBase {
   void serve() throws IOException {
     var format = new ThinVolumeManager.FormatOptions(64 << 10, GIB, 0, PoolOptions.DEFAULT);
     var export =
-        new ExportView(
+        new NbdExportView(
             "v",
             "nbd+unix:///v?socket=s",
             "nbd://h/v",
@@ -78,19 +78,19 @@ abstract class RestServerTestBase {
     var here =
         new PoolStorageSystem(
             "far",
-            DirectoryPoolSystem.files(directory),
+            DirectoryPoolStorageSystem.files(directory),
             directory.resolve("here"),
             InstantSource.system(),
             new Random(1));
     return ClientTestAccess.remote(client(), here);
   }
 
-  RunningServer running(String instance) {
+  RunningServerInfo running(String instance) {
     return running(instance, server.address().getPort());
   }
 
-  static RunningServer running(String instance, int port) {
-    return new RunningServer(
+  static RunningServerInfo running(String instance, int port) {
+    return new RunningServerInfo(
         instance,
         ProcessHandle.current().pid(),
         "127.0.0.1",

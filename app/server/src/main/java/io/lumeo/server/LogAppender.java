@@ -3,11 +3,11 @@ package io.lumeo.server;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
-import io.lumeo.server.cluster.NodeLog;
+import io.lumeo.server.cluster.ClusterNodeLog;
 import java.io.IOException;
 
 /// Logback's console appender, except that while there is a [ServerLogFile] everything goes there
-/// and only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
+/// and only warnings and errors reach the console too. A [ClusterNodeLog] takes everything. `logback.xml`
 /// names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   /// Called by Logback.
@@ -15,7 +15,7 @@ public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
 
   @Override
   protected void writeOut(ILoggingEvent record) throws IOException {
-    var ofNode = NodeLog.current();
+    var ofNode = ClusterNodeLog.current();
     if (ofNode.isPresent()) {
       ofNode.get().write(record);
     } else if (!toFile(record) || record.getLevel().isGreaterOrEqual(Level.WARN)) {

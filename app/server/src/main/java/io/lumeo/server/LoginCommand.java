@@ -7,7 +7,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -58,7 +58,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo up` creates a pool if none exists.
   private static String howToStart(Path dir) {
-    if (PoolDirectories.containsPool(dir)) {
+    if (PoolDirectoryLocator.containsPool(dir)) {
       return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));
     }
     return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";
@@ -66,7 +66,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
   private Path defaultDirectory() throws IOException {
-    var pool = PoolDirectories.defaultDirectory(environment.variables());
+    var pool = PoolDirectoryLocator.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {
       return pool;

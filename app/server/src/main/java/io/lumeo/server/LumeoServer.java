@@ -1,18 +1,18 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.process.WatchdogKeepalive;
+import io.lumeo.agent.process.SystemdWatchdogKeepalive;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
-import io.lumeo.rest.operations.RestResourceGroups;
+import io.lumeo.rest.operations.RestEndpointRegistry;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.OwnerToken;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
-import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.server.SystemRegistry;
+import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -42,30 +42,30 @@ public final class LumeoServer implements AutoCloseable {
 
   private final Path directory;
   private final Optional<ServedPool> pool;
-  private final Optional<ManagementRuntime> operations;
+  private final Optional<ServerAgentRuntime> operations;
   private final RestServer rest;
-  private final RunningServer self;
+  private final RunningServerInfo self;
 
   /// Present if management was requested but could not start because a disk is full.
-  private final Optional<DiskFullAuditor> full;
+  private final Optional<DiskFullChangeRejector> full;
 
   private final List<String> warnings = new ArrayList<>();
-  private volatile Optional<WatchdogKeepalive> standby = Optional.empty();
+  private volatile Optional<SystemdWatchdogKeepalive> standby = Optional.empty();
 
   /// Takes ownership of the open resources; the caller closes them if this fails.
   private LumeoServer(
       Path directory,
       InetSocketAddress address,
       Optional<ServedPool> pool,
-      Optional<ManagementRuntime> operations,
-      Optional<DiskFullAuditor> full)
+      Optional<ServerAgentRuntime> operations,
+      Optional<DiskFullChangeRejector> full)
       throws IOException {
     this.directory = directory;
     this.pool = pool;
     this.operations = operations;
     this.full = full;
-    full.map(DiskFullAuditor::warning)
-        .or(() -> operations.flatMap(ManagementRuntime::warning))
+    full.map(DiskFullChangeRejector::warning)
+        .or(() -> operations.flatMap(ServerAgentRuntime::warning))
         .ifPresent(warnings::add);
     var instance = UUID.randomUUID().toString();
     this.rest = startRest(address, instance);
@@ -83,11 +83,11 @@ public final class LumeoServer implements AutoCloseable {
   ///
   /// @throws StorageException.Busy if the pool is open elsewhere or a port is in use
   public static LumeoServer start(ServerOptions options) throws IOException {
-    return start(options, ManagementRuntime.Factory.none());
+    return start(options, ServerAgentRuntime.Factory.none());
   }
 
   /// Starts the server with a management runtime, which is started later by [#startManagement].
-  static LumeoServer start(ServerOptions options, ManagementRuntime.Factory factory)
+  static LumeoServer start(ServerOptions options, ServerAgentRuntime.Factory factory)
       throws IOException {
     var pool = ServedPool.open(options);
     try {
@@ -103,7 +103,7 @@ public final class LumeoServer implements AutoCloseable {
   /// @param directory holds the token and `server.json`; created if missing
   /// @throws IOException if the state cannot be opened or the address is in use
   public static LumeoServer start(
-      Path directory, InetSocketAddress rest, ManagementRuntime.Factory factory)
+      Path directory, InetSocketAddress rest, ServerAgentRuntime.Factory factory)
       throws IOException {
     // Private, because any user who can open a lock file can also hold its lock.
     Files.createDirectories(
@@ -116,16 +116,16 @@ public final class LumeoServer implements AutoCloseable {
       Path directory,
       InetSocketAddress rest,
       Optional<ServedPool> pool,
-      ManagementRuntime.Factory factory)
+      ServerAgentRuntime.Factory factory)
       throws IOException {
-    Optional<ManagementRuntime> operations;
+    Optional<ServerAgentRuntime> operations;
     try {
       operations = factory.open(pool);
     } catch (StorageException.OutOfSpace e) {
       if (pool.isEmpty()) {
         throw e;
       }
-      var full = new DiskFullAuditor(String.valueOf(e.getMessage()));
+      var full = new DiskFullChangeRejector(String.valueOf(e.getMessage()));
       return new LumeoServer(directory, rest, pool, Optional.empty(), Optional.of(full));
     }
     try {
@@ -152,13 +152,13 @@ public final class LumeoServer implements AutoCloseable {
     pool.ifPresent(served -> http.pool(served.volumes()));
     // A configuration that does not name the pool may call another system 'local'.
     var name = operations.isPresent() ? "served" : "local";
-    var own = pool.map(served -> ManagementRuntime.unconfigured(name, directory, served));
-    var state = directory.resolve(PoolConfiguration.STATE);
+    var own = pool.map(served -> ServerAgentRuntime.unconfigured(name, directory, served));
+    var state = directory.resolve(PoolConfigFiles.STATE);
     var systems =
         operations.isPresent()
             ? operations.get().attach(http, own, state)
-            : new SystemRegistry(Optional.empty(), own, state);
-    http.resources(RestResourceGroups.ofStorage(systems, pool.map(ServedPool::volumes)));
+            : new StorageSystemRegistry(Optional.empty(), own, state);
+    http.resources(RestEndpointRegistry.ofStorage(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::auditor);
     return http.start();
   }
@@ -167,7 +167,7 @@ public final class LumeoServer implements AutoCloseable {
     try {
       return OwnerToken.readOrCreate(directory);
     } catch (IOException e) {
-      if (!DiskFullAuditor.isCauseOf(e)) {
+      if (!DiskFullChangeRejector.isCauseOf(e)) {
         throw e;
       }
       warnings.add("the owner cannot use the API: no space for a token in " + directory);
@@ -180,7 +180,7 @@ public final class LumeoServer implements AutoCloseable {
     try {
       self.write(directory);
     } catch (IOException e) {
-      if (!DiskFullAuditor.isCauseOf(e)) {
+      if (!DiskFullChangeRejector.isCauseOf(e)) {
         throw e;
       }
       warnings.add(
@@ -189,9 +189,9 @@ public final class LumeoServer implements AutoCloseable {
     }
   }
 
-  private RunningServer describe(String instance) {
+  private RunningServerInfo describe(String instance) {
     var tcp = nbdAddress();
-    return new RunningServer(
+    return new RunningServerInfo(
         instance,
         ProcessHandle.current().pid(),
         restAddress().getAddress().getHostAddress(),
@@ -234,8 +234,8 @@ public final class LumeoServer implements AutoCloseable {
 
   /// Starts operations, if configured. Waiting for the listeners does not include this.
   public void startManagement() {
-    operations.ifPresent(ManagementRuntime::start);
-    standby = full.map(disk -> WatchdogKeepalive.start(disk.warning()));
+    operations.ifPresent(ServerAgentRuntime::start);
+    standby = full.map(disk -> SystemdWatchdogKeepalive.start(disk.warning()));
   }
 
   /// Start-up warnings, one line each.
@@ -245,7 +245,7 @@ public final class LumeoServer implements AutoCloseable {
 
   /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
   public Optional<String> initialLoginLink() {
-    return operations.flatMap(ManagementRuntime::initialLoginLink);
+    return operations.flatMap(ServerAgentRuntime::initialLoginLink);
   }
 
   /// The TLS address for remote clients, if enabled.
@@ -309,10 +309,10 @@ public final class LumeoServer implements AutoCloseable {
         var _ = pool.orElse(null);
         var _ = (Closeable) this::removeServedMarker;
         var _ = (Closeable) () -> self.remove(directory)) {
-      standby.ifPresent(WatchdogKeepalive::close);
+      standby.ifPresent(SystemdWatchdogKeepalive::close);
       pool.ifPresent(ServedPool::failWaitingWrites);
       rest.close();
-      operations.ifPresent(ManagementRuntime::stop);
+      operations.ifPresent(ServerAgentRuntime::stop);
     }
   }
 }

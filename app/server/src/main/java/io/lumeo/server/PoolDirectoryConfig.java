@@ -4,14 +4,14 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.config.PoolConfigFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /// The configuration file in a pool's directory. The first `lumeo up` writes it; after that it is
 /// the owner's to edit.
 final class PoolDirectoryConfig {
-  static final String NAME = PoolConfiguration.FILE;
+  static final String NAME = PoolConfigFiles.FILE;
 
   private final Path directory;
 
@@ -29,7 +29,7 @@ final class PoolDirectoryConfig {
   /// @throws StorageException.InvalidArgument if it is invalid, or does not list this directory
   /// @throws StorageException.Denied if another user could have written it or the state
   Configuration read() throws IOException {
-    PoolConfiguration.prepare(directory);
+    PoolConfigFiles.prepare(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
       return read(trusted);
     }
@@ -37,10 +37,10 @@ final class PoolDirectoryConfig {
 
   private Configuration read(TrustedDirectory trusted) throws IOException {
     var configuration = new ConfigurationFile(file()).read();
-    if (PoolConfiguration.relocate(trusted, directory, configuration)) {
+    if (PoolConfigFiles.relocate(trusted, directory, configuration)) {
       configuration = new ConfigurationFile(file()).read();
     }
-    if (!PoolConfiguration.pools(configuration).contains(directory)) {
+    if (!PoolConfigFiles.pools(configuration).contains(directory)) {
       throw new StorageException.InvalidArgument(
           ("%s does not list this directory under 'hosts'; fix the file, or remove it to"
                   + " have a new file generated")

@@ -6,13 +6,13 @@ import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.nbd.NbdMetadataContext;
-import io.lumeo.pools.ExportController;
+import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.server.cluster.ChangedBlocksNbdContext;
+import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [ExportNameResolver]. New volumes are exported
+/// Exports a pool's volumes over NBD, by their [NbdExportNameResolver]. New volumes are exported
 /// immediately. Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
@@ -39,8 +39,8 @@ public final class PoolNbdExports implements NbdExportProvider {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
   private final ThinVolumeManager volumes;
-  private final Map<ThinId, Integer> open = new HashMap<>(); // guarded by this
-  private final Set<ThinId> reserved = new HashSet<>(); // guarded by this
+  private final Map<ThinDeviceId, Integer> open = new HashMap<>(); // guarded by this
+  private final Set<ThinDeviceId> reserved = new HashSet<>(); // guarded by this
 
   /// Exports of a pool that the caller owns and closes after the server.
   public PoolNbdExports(ThinVolumeManager volumes) {
@@ -132,7 +132,7 @@ public final class PoolNbdExports implements NbdExportProvider {
     open.merge(volume.id(), 1, Integer::sum);
   }
 
-  private synchronized void leave(ThinId id) {
+  private synchronized void leave(ThinDeviceId id) {
     open.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1);
     notifyAll();
   }
@@ -142,8 +142,8 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// @param clients lists the clients, for the error message
   <T> T withExclusiveAccess(
       ThinVolume volume,
-      Function<ThinId, List<String>> clients,
-      ExportController.ExclusiveOperation<T> change)
+      Function<ThinDeviceId, List<String>> clients,
+      NbdExportController.ExclusiveOperation<T> change)
       throws IOException {
     reserve(volume, clients);
     try {
@@ -153,7 +153,7 @@ public final class PoolNbdExports implements NbdExportProvider {
     }
   }
 
-  private synchronized void reserve(ThinVolume volume, Function<ThinId, List<String>> clients)
+  private synchronized void reserve(ThinVolume volume, Function<ThinDeviceId, List<String>> clients)
       throws IOException {
     var id = volume.id();
     long begunNanos = System.nanoTime();
@@ -185,7 +185,7 @@ public final class PoolNbdExports implements NbdExportProvider {
         : clients.stream().distinct().toList();
   }
 
-  private synchronized void release(ThinId id) {
+  private synchronized void release(ThinDeviceId id) {
     reserved.remove(id);
     notifyAll();
   }
@@ -199,7 +199,7 @@ public final class PoolNbdExports implements NbdExportProvider {
               .map(VolumeRef::storedName)
               .orElse(since);
       volumes.changes(snapshot, base, 0, (_, _, _) -> false);
-      return new ChangedBlocksNbdContext(volumes, snapshot, base);
+      return new ChangedBlocksMetadataContext(volumes, snapshot, base);
     } catch (StorageException.NotFound | StorageException.InvalidArgument _) {
       return null; // which tells the client that there is none of that name
     }
@@ -207,19 +207,19 @@ public final class PoolNbdExports implements NbdExportProvider {
 
   /// A volume as one connection has it open.
   record VolumeExport(
-      PoolNbdExports owner, ThinId id, String name, BlockDevice device, String description)
+      PoolNbdExports owner, ThinDeviceId id, String name, BlockDevice device, String description)
       implements NbdExport {
     @Override
     public @Nullable NbdMetadataContext context(String context) throws IOException {
-      return context.startsWith(ChangedBlocksNbdContext.NAMESPACE)
-          ? owner.changes(name, context.substring(ChangedBlocksNbdContext.NAMESPACE.length()))
+      return context.startsWith(ChangedBlocksMetadataContext.NAMESPACE)
+          ? owner.changes(name, context.substring(ChangedBlocksMetadataContext.NAMESPACE.length()))
           : null;
     }
 
     /// Snapshots only: a volume changes while it is read.
     @Override
     public List<String> contexts() {
-      return device.isReadOnly() ? List.of(ChangedBlocksNbdContext.NAMESPACE) : List.of();
+      return device.isReadOnly() ? List.of(ChangedBlocksMetadataContext.NAMESPACE) : List.of();
     }
 
     @Override

@@ -9,7 +9,7 @@ import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.ServerSettings.ServedPool;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
@@ -52,10 +52,10 @@ final class ServeCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var file = ConfigurationFile.of(configuration, environment);
     var read = file.read();
-    ManagementRuntime.Factory operations =
+    ServerAgentRuntime.Factory operations =
         pool ->
             Optional.of(
-                ManagementRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
+                ServerAgentRuntime.open(file.path(), read, environment, pool).allowRemoteAccess());
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
       stop.arm(); // a signal may follow the first output immediately
@@ -78,7 +78,7 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static LumeoServer start(
-      ServerSettings settings, Path state, ManagementRuntime.Factory operations)
+      ServerSettings settings, Path state, ServerAgentRuntime.Factory operations)
       throws IOException {
     // Local commands use a separate loopback listener without TLS.
     var rest =
@@ -91,7 +91,7 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static ServerOptions options(ServedPool pool, InetSocketAddress rest) throws IOException {
-    var socket = pool.socket().orElse(pool.directory().resolve(RunningServer.SOCKET));
+    var socket = pool.socket().orElse(pool.directory().resolve(RunningServerInfo.SOCKET));
     return new ServerOptions(
         pool.directory(),
         PoolFiles.in(pool.directory()),

@@ -7,16 +7,16 @@ import io.lumeo.nbd.NbdCommandStatistics;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.pools.ExportController;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportController;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolLockWaiter;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -103,7 +103,7 @@ public final class ServedPool implements Closeable {
   }
 
   private static ThinVolumeManager openExisting(ServerOptions options) throws IOException {
-    var first = RunningServer.find(options.directory());
+    var first = RunningServerInfo.find(options.directory());
     if (first.isPresent()) {
       throw new StorageException.Busy(
           "%s is already served by process %d; use that server, or stop it with 'kill %2$d'"
@@ -168,9 +168,9 @@ public final class ServedPool implements Closeable {
   }
 
   /// Exposes the exports and their clients to the service layer.
-  private final class NbdClients implements ExportController {
+  private final class NbdClients implements NbdExportController {
     @Override
-    public List<ExportView> exports() {
+    public List<NbdExportView> exports() {
       var clients = clients();
       var io = io();
       return volumes.list().stream()
@@ -184,7 +184,7 @@ public final class ServedPool implements Closeable {
     }
 
     @Override
-    public Optional<ExportView> export(ThinVolume volume) {
+    public Optional<NbdExportView> export(ThinVolume volume) {
       return VolumeTags.isInTrash(volume.tags()) || VolumeTags.isIncompleteCopy(volume.tags())
           ? Optional.empty()
           : Optional.of(
@@ -214,7 +214,7 @@ public final class ServedPool implements Closeable {
   }
 
   /// The client addresses of each open device.
-  private Map<ThinId, List<String>> clients() {
+  private Map<ThinDeviceId, List<String>> clients() {
     return nbd.clients().stream()
         .collect(
             Collectors.groupingBy(
@@ -235,10 +235,10 @@ public final class ServedPool implements Closeable {
     return new IoCountersView(read.bytes(), written.bytes(), read.requests(), written.requests());
   }
 
-  private ExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {
+  private NbdExportView view(ThinVolume volume, List<String> clients, IoCountersView io) {
     // A snapshot's name alone may be ambiguous.
     var export = volume.isSnapshot() ? volumes.uuid(volume) : volume.name();
-    return new ExportView(
+    return new NbdExportView(
         volume.name(),
         socketUri(export).orElse(null),
         tcpUri(export).orElse(null),

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
@@ -12,19 +12,19 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.rest.ServerEventBus;
 import io.lumeo.rest.TaskManager;
-import io.lumeo.rest.operations.AlertResources.AlertView;
-import io.lumeo.rest.operations.AuditAndReportResources.AuditView;
-import io.lumeo.rest.operations.SystemView;
+import io.lumeo.rest.operations.AlertEndpoints.AlertView;
+import io.lumeo.rest.operations.AuditAndReportEndpoints.AuditView;
+import io.lumeo.rest.operations.StorageSystemView;
 import io.lumeo.rest.operations.VolumeView;
-import io.lumeo.service.server.RegisteredSystem;
+import io.lumeo.service.server.RegisteredStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
@@ -84,17 +84,17 @@ final class ServerEventPublisher implements MonitoringListener {
     var statuses = watch.statuses();
     var settings = poll.host().settings();
     var member =
-        new RegisteredSystem(
+        new RegisteredStorageSystem(
             settings, Optional.of(poll), poll::host, true, () -> {}, watch.commandOptions());
     if (poll instanceof PollResult.Success seen) {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
     events.publish(
-        ServerEventBus.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
+        ServerEventBus.Type.SYSTEM, StorageSystemView.of(member, statuses, isServed.test(settings)));
   }
 
   /// The first poll publishes no events.
-  private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyTarget commands) {
+  private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyCommandTarget commands) {
     var live =
         seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, ServerEventPublisher::version));
@@ -135,12 +135,12 @@ final class ServerEventPublisher implements MonitoringListener {
   }
 
   @Override
-  public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+  public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
     return watch.fillBytesPerHour(system, uuid, target);
   }
 
   @Override
-  public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+  public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
     return watch.timeToFull(system, uuid, target);
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
@@ -60,7 +60,7 @@ public record ServerOptions(
         new PoolFormatOptions(),
         FIRST_VOLUME,
         FIRST_VOLUME_BYTES,
-        new NbdListeners(directory.resolve(RunningServer.SOCKET), free),
+        new NbdListeners(directory.resolve(RunningServerInfo.SOCKET), free),
         free);
   }
 

@@ -9,8 +9,8 @@ import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
@@ -96,9 +96,9 @@ final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (directory.equals(UNNAMED)) {
-      directory = PoolDirectories.defaultDirectory(environment.variables());
+      directory = PoolDirectoryLocator.defaultDirectory(environment.variables());
     }
-    PoolDirectories.rejectCluster(directory);
+    PoolDirectoryLocator.rejectCluster(directory);
     try (var log = verbose ? null : ServerLogFile.begin(directory);
         var server = LumeoServer.start(options(), this::openOperations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
@@ -135,22 +135,22 @@ final class UpCommand implements Callable<Integer> {
         format,
         firstVolume,
         firstVolumeSize.bytes(),
-        NbdListeners.of(nbd, socket == null ? directory.resolve(RunningServer.SOCKET) : socket),
+        NbdListeners.of(nbd, socket == null ? directory.resolve(RunningServerInfo.SOCKET) : socket),
         ServerOptions.address(rest));
   }
 
   /// The pool is served with or without an agent.
-  private Optional<ManagementRuntime> openOperations(Optional<ServedPool> pool) throws IOException {
+  private Optional<ServerAgentRuntime> openOperations(Optional<ServedPool> pool) throws IOException {
     if (format.isReadOnly()) {
       return Optional.empty();
     }
     var own = new PoolDirectoryConfig(directory);
     try {
-      return Optional.of(ManagementRuntime.open(own.file(), own.read(), environment, pool));
+      return Optional.of(ServerAgentRuntime.open(own.file(), own.read(), environment, pool));
     } catch (StorageException.OutOfSpace full) {
       throw full;
     } catch (IOException e) {
-      if (DiskFullAuditor.isCauseOf(e)) {
+      if (DiskFullChangeRejector.isCauseOf(e)) {
         throw new StorageException.OutOfSpace(
             "cannot write %s: its disk is full".formatted(own.file()));
       }

@@ -66,7 +66,7 @@ class ClusterApiTest {
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
             served ->
-                Optional.of(ManagementRuntime.open(file, configuration, environment, served)));
+                Optional.of(ServerAgentRuntime.open(file, configuration, environment, served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     document = new ApiDocument(api.send("GET", "/openapi.json", "").body());

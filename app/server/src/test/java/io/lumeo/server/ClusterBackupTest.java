@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeSupervisor;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -79,8 +79,8 @@ class ClusterBackupTest {
       run(master, "tar", "-xzf", archive.toString());
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("existing state");
-      BackupDirectories.delete(master.resolve("raft"));
-      BackupDirectories.delete(master.resolve("restore"));
+      BackupWorkDirectories.delete(master.resolve("raft"));
+      BackupWorkDirectories.delete(master.resolve("restore"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       Files.deleteIfExists(revocations(cluster, "master-1"));
@@ -133,7 +133,7 @@ class ClusterBackupTest {
     var founded = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
     run(founded.node("master-1").dataDirectory(), "tar", "-xzf", archive);
     // Keep all of the datanode's files except its certificates.
-    BackupDirectories.delete(old.node("datanode-1").certificates());
+    BackupWorkDirectories.delete(old.node("datanode-1").certificates());
     var datanode = Files.createDirectories(founded.node("datanode-1").dataDirectory());
     try (var kept = Files.list(old.node("datanode-1").dataDirectory())) {
       for (var entry : kept.toList()) {
@@ -187,7 +187,7 @@ class ClusterBackupTest {
       Files.createFile(disk.resolve("owner.datanode-2@elsewhere"));
       assertThat(LumeoInProcess.run(restore, directory).output())
           .contains("belongs to datanode datanode-2");
-      BackupDirectories.delete(disk);
+      BackupWorkDirectories.delete(disk);
       assertThat(LumeoInProcess.run(restore, directory).output()).startsWith("restored 4 replicas");
       assertThat(LumeoInProcess.run(restore, directory).output()).contains("(4 already present)");
       cluster.nodes().start("datanode-1");
@@ -217,7 +217,7 @@ class ClusterBackupTest {
   @Nightly
   void aBackupDoesWithoutAsManyFragmentsAsAStripeCanLose() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
-        var admin = AdminClient.open(cluster.nodes().credentials())) {
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       Files.writeString(directory.resolve("notes"), "coded ".repeat(BLOCK / 3));
       cluster.lumeo("client rule archive/ --erasure-coding 2+1");
       cluster.lumeo("client upload DIR/notes archive/");
@@ -228,13 +228,13 @@ class ClusterBackupTest {
       }
       await()
           .until(() -> {
-            admin.call(master, new FileRequest.SealForEncoding(), TestTimeouts.HANG);
+            admin.call(master, new ClusterFileRequest.SealForEncoding(), TestTimeouts.HANG);
             return admin
-                    .call(master, new FileRequest.GetHealth(id), TestTimeouts.HANG)
+                    .call(master, new ClusterFileRequest.GetHealth(id), TestTimeouts.HANG)
                     .erasureCodedBytes()
                 > 0;
           });
-      var located = admin.call(master, new FileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
+      var located = admin.call(master, new ClusterFileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
       var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
 
       cluster.nodes().stop(fragments.getFirst().current().getFirst().node());
@@ -251,8 +251,8 @@ class ClusterBackupTest {
   }
 
   private static void revokeAndAwait(ClusterFixture cluster, String name) throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
-      admin.call(new AdminRequest.Revoke(new PeerIdentity(PeerIdentity.Role.ADMIN, name)));
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
+      admin.call(new ClusterAdminRequest.Revoke(new PeerIdentity(PeerIdentity.Role.ADMIN, name)));
     }
     var file = revocations(cluster, "datanode-1");
     await().until(() -> Files.exists(file) && Files.readString(file).contains(name));
@@ -277,7 +277,7 @@ class ClusterBackupTest {
       long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
 
       cluster.nodes().stop("datanode-1");
-      BackupDirectories.delete(disk);
+      BackupWorkDirectories.delete(disk);
       Files.move(copy, disk);
       assertThatThrownBy(() -> cluster.nodes().start("datanode-1"))
           .hasMessageContaining("lumeo cluster resolve-disks");
@@ -317,7 +317,7 @@ class ClusterBackupTest {
       assertThat(node.dataDirectory().resolve("disk-1/damaged-1")).doesNotExist();
 
       cluster.nodes().stop("datanode-1");
-      BackupDirectories.delete(node.dataDirectory());
+      BackupWorkDirectories.delete(node.dataDirectory());
       Files.move(image, node.dataDirectory());
       cluster.nodes().stop("master-1");
       var fatal = new ConcurrentLinkedQueue<Throwable>();
@@ -357,7 +357,7 @@ class ClusterBackupTest {
       cluster.lumeo("cluster backup DIR/metadata");
 
       cluster.nodes().stop("datanode-1");
-      BackupDirectories.delete(node.dataDirectory());
+      BackupWorkDirectories.delete(node.dataDirectory());
       run(directory, "cp", "-a", "image", node.dataDirectory().toString());
       var fatal = new ConcurrentLinkedQueue<Throwable>();
       try (var _ = NodeSupervisor.start(node, fatal::add)) {
@@ -369,9 +369,9 @@ class ClusterBackupTest {
 
       cluster.nodes().stop("datanode-1");
       cluster.nodes().stop("master-1");
-      BackupDirectories.delete(node.dataDirectory());
+      BackupWorkDirectories.delete(node.dataDirectory());
       Files.move(directory.resolve("image"), node.dataDirectory());
-      BackupDirectories.delete(
+      BackupWorkDirectories.delete(
           cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
       assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
@@ -387,23 +387,23 @@ class ClusterBackupTest {
     return LumeoInProcess.run(command.strip(), directory).output();
   }
 
-  private static FileRequest.PropertyValue counters(ClusterFixture cluster, String node)
+  private static ClusterFileRequest.PropertyValue counters(ClusterFixture cluster, String node)
       throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
-      return admin.call(new FileRequest.GetProperty(DatanodePropertyKeys.counters(node)));
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
+      return admin.call(new ClusterFileRequest.GetProperty(DatanodePropertyKeys.counters(node)));
     }
   }
 
   private static byte firstByte(ClusterFixture cluster, String address, long pid)
       throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var read = new DatanodeRequest.Read(pid, 1, DatanodeRequest.CLOSED, 0, 1);
       return admin.call(address, read, Duration.ofMinutes(1)).bytes().get(ValueLayout.JAVA_BYTE, 0);
     }
   }
 
   private static boolean holds(ClusterFixture cluster, String node, long pid) throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var address = cluster.nodes().layout().node(node).endpoint();
       var reports =
           admin.call(
@@ -417,14 +417,14 @@ class ClusterBackupTest {
   }
 
   private static void upload(ClusterFixture cluster, String path) throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials());
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin)) {
       files.put(path, new ByteArrayInputStream(TEXT));
     }
   }
 
   private static byte[] download(ClusterFixture cluster, String path) throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials());
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin);
         var in = files.read(files.head(path).orElseThrow(), 0, TEXT.length)) {
       return in.readAllBytes();

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -190,13 +190,13 @@ class ClusterCommandsTest {
 
   /// Sends each node a request that its role handles.
   private void awaitRefusedByAll(Path credentials, String stopped) throws IOException {
-    AdminClient.setMasters(
+    ClusterAdminClient.setMasters(
         credentials, List.of(cluster.nodes().layout().node("master-1").endpoint()));
-    try (var client = AdminClient.open(credentials)) {
+    try (var client = ClusterAdminClient.open(credentials)) {
       for (var node : cluster.nodes().layout().nodes()) {
         ClusterRequest<?> request =
             switch (node.role()) {
-              case NodeConfiguration.MasterConfig _ -> new AdminRequest.ListEnrolledPeers(0);
+              case NodeConfiguration.MasterConfig _ -> new ClusterAdminRequest.ListEnrolledPeers(0);
               case NodeConfiguration.DatanodeConfig _ -> new DatanodeRequest.Ping(null);
               case NodeConfiguration.GatewayConfig _ ->
                   RecordSamples.of(GatewayRequest.class).getFirst();

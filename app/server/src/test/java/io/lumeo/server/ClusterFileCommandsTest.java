@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.testing.TmpfsTempDirFactory;
 import java.io.ByteArrayInputStream;
@@ -57,7 +57,7 @@ class ClusterFileCommandsTest {
               CompletableFuture.completedFuture(
                   new DatanodeRequest.DataReply(
                       MemorySegment.ofArray(new byte[read.lengthBytes()])));
-          case FileRequest.ListSpans _ when beyondRepair ->
+          case ClusterFileRequest.ListSpans _ when beyondRepair ->
               ClusterException.<Record>failure(ClusterException.Code.NO_SPACE, "all is full");
           default -> service.handle(from, request);
         };
@@ -153,7 +153,7 @@ class ClusterFileCommandsTest {
 
   @Test
   void aResumedUploadEndsRightWhateverItsPartsHeld() throws Exception {
-    try (var admin = AdminClient.open(cluster.nodes().credentials());
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin)) {
       for (var name : List.of("one", "two")) {
         long upload = files.beginUpload("resumed/" + name, Map.of()).id();

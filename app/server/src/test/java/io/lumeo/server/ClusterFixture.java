@@ -7,12 +7,12 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterDriver;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.node.RequestInterceptor;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.node.TestRpcInterceptor;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
@@ -44,11 +44,11 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
 
   static ClusterFixture start(Path directory, int masters, int datanodes)
       throws IOException, StorageSystemException {
-    return start(directory, masters, datanodes, RequestInterceptor.NONE);
+    return start(directory, masters, datanodes, TestRpcInterceptor.NONE);
   }
 
   static ClusterFixture start(
-      Path directory, int masters, int datanodes, RequestInterceptor interceptor)
+      Path directory, int masters, int datanodes, TestRpcInterceptor interceptor)
       throws IOException, StorageSystemException {
     var shape =
         new LocalCluster.ClusterTopology(masters, datanodes, 1, LocalCluster.randomLoopback());
@@ -136,10 +136,10 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
 
   /// Submits changes in a few batches, bypassing the driver.
   void submit(List<ClusterVolumeChange> changes) throws IOException {
-    try (var admin = AdminClient.open(nodes.credentials())) {
+    try (var admin = ClusterAdminClient.open(nodes.credentials())) {
       for (var batch : changes.stream().gather(Gatherers.windowFixed(250)).toList()) {
         admin.call(
-            new AdminRequest.Submit(
+            new ClusterAdminRequest.Submit(
                 UUID.randomUUID().toString(), new ClusterVolumeChange.Batch(batch)));
       }
     }

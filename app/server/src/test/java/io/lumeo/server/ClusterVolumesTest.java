@@ -14,8 +14,8 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
@@ -359,7 +359,7 @@ class ClusterVolumesTest {
                 InstantSource.system(),
                 (_, address, _, _) -> readThenOverwrite(address));
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             cluster.volume("monday").uuid(), true, List.of(), Map.of(), List.of(), null);
 
     assertThat(system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
@@ -370,7 +370,7 @@ class ClusterVolumesTest {
         .containsExactly("db", "monday");
   }
 
-  private static InspectionReport readThenOverwrite(String address) {
+  private static SnapshotInspectionReport readThenOverwrite(String address) {
     var one = new byte[1];
     try (var device =
         NbdClient.connect(UnixDomainSocketAddress.of(address.split("socket=", 2)[1]), "clone")) {
@@ -379,8 +379,8 @@ class ClusterVolumesTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new InspectionReport(
-        List.of(new InspectionReport.CheckOutcome("read", one[0] == 1, "")), List.of());
+    return new SnapshotInspectionReport(
+        List.of(new SnapshotInspectionReport.CheckOutcome("read", one[0] == 1, "")), List.of());
   }
 
   @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
-import io.lumeo.cli.UsageLayout;
+import io.lumeo.cli.HelpLayout;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,7 @@ class CommandHelpTest {
   @Test
   void everyHelpEndsWithExamplesThatParse() {
     for (var command : withSubcommands(root).toList()) {
-      var examples = UsageLayout.examples(command.getCommandSpec());
+      var examples = HelpLayout.examples(command.getCommandSpec());
       assertThat(examples).as(command.getCommandSpec().qualifiedName()).isNotEmpty();
       assertThat(command.getUsageMessage()).endsWith(examples.getLast() + "\n");
       for (var example : examples) {

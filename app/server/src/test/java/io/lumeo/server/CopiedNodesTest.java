@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
@@ -41,7 +41,7 @@ class CopiedNodesTest {
       cluster.write("db", 0, 7);
       nodes.stop("datanode-1");
       nodes.stop("master-1");
-      BackupDirectories.delete(master);
+      BackupWorkDirectories.delete(master);
       copy(directory.resolve("image"), master);
 
       nodes.start("master-1");
@@ -54,7 +54,7 @@ class CopiedNodesTest {
       nodes.stop("master-1");
       assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("metadata_backup_");
-      BackupDirectories.delete(master.resolve("raft"));
+      BackupWorkDirectories.delete(master.resolve("raft"));
       assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("has no Raft log");
       assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, directory).exitCode())

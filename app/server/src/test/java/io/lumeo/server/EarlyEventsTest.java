@@ -25,7 +25,7 @@ class EarlyEventsTest {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(
+                    ServerAgentRuntime.open(
                         own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
       var events =
           URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.testing.Nightly;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ class FileBeyondFourGibTest {
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
   void rangesAcrossTwoAndFourGibAndAtEndMatchUpload() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
-        var admin = AdminClient.open(cluster.nodes().credentials());
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin)) {
       cluster.lumeo("client rule large/ --replicas 1");
 

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -45,7 +45,7 @@ class FileRecoveryTest {
   @Test
   void recoversLaterUploadsAndMovesButNothingClaimedByAFile() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
-        var admin = AdminClient.open(cluster.nodes().credentials())) {
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       cluster.lumeo("client rule single/ --replicas 1");
       cluster.lumeo("client rule coded/ --erasure-coding 2+1");
       long upload;
@@ -109,7 +109,7 @@ class FileRecoveryTest {
 
   /// Uploads a file that starts with a forged span header, valid for the segment's next block and
   /// built as the design document specifies.
-  private void forge(AdminClient admin, ClusterFileStore files, long last) throws IOException {
+  private void forge(ClusterAdminClient admin, ClusterFileStore files, long last) throws IOException {
     var segment = segment(admin, last);
     int offset = Math.ceilDiv(segment.endBytes(), ClusterFixture.BLOCK) * ClusterFixture.BLOCK;
     var bytes = bytes("evil", SPAN + 1);
@@ -128,7 +128,7 @@ class FileRecoveryTest {
     assertThat(segment(admin, id).id()).isEqualTo(segment.id());
   }
 
-  private static void compactAway(AdminClient admin, ClusterFileStore files, long junk)
+  private static void compactAway(ClusterAdminClient admin, ClusterFileStore files, long junk)
       throws IOException {
     var segment = segment(admin, junk);
     files.purge(junk);
@@ -139,19 +139,19 @@ class FileRecoveryTest {
         });
   }
 
-  private static void code(AdminClient admin, ClusterFileStore files, long id) throws IOException {
+  private static void code(ClusterAdminClient admin, ClusterFileStore files, long id) throws IOException {
     var segment = segment(admin, id);
     files.collect((_, _) -> {});
     await()
         .until(() -> {
-          admin.call(new FileRequest.SealForEncoding());
+          admin.call(new ClusterFileRequest.SealForEncoding());
           return isGone(admin, segment);
         });
   }
 
-  private static boolean isGone(AdminClient admin, FileSegment segment) throws IOException {
+  private static boolean isGone(ClusterAdminClient admin, FileSegment segment) throws IOException {
     var request = new DatanodeRequest.InspectReplicas(List.of(segment.slot().pid()));
-    for (var node : admin.call(new AdminRequest.GetStatus(false)).datanodes()) {
+    for (var node : admin.call(new ClusterAdminRequest.GetStatus(false)).datanodes()) {
       var reports = admin.call(node.status().address(), request, TestTimeouts.HANG);
       if (reports.replicas().getFirst().state() != ReplicaState.ABSENT) {
         return false;
@@ -162,15 +162,15 @@ class FileRecoveryTest {
 
   private void restoreMaster(ClusterFixture cluster) throws IOException {
     cluster.nodes().stop("master-1");
-    BackupDirectories.delete(
+    BackupWorkDirectories.delete(
         cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
     var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
     assertThat(LumeoInProcess.run(command, directory).output()).contains("to the state of");
     cluster.nodes().start("master-1");
   }
 
-  private static FileSegment segment(AdminClient admin, long version) throws IOException {
-    return admin.call(new FileRequest.LocateSpans(version, 0)).segments().getFirst();
+  private static FileSegment segment(ClusterAdminClient admin, long version) throws IOException {
+    return admin.call(new ClusterFileRequest.LocateSpans(version, 0)).segments().getFirst();
   }
 
   private long put(ClusterFileStore files, String path, int sizeBytes) throws IOException {

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.http.CallerIdentity;
@@ -49,7 +49,7 @@ class FullStateDiskIT {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(
+                    ServerAgentRuntime.open(
                         own.file(), own.read(), ProcessEnvironment.real(), pool)));
     server.startManagement();
     return server;
@@ -251,10 +251,10 @@ class FullStateDiskIT {
   @Test
   void refusalsBeyondARateAreOnlyCounted() throws IOException {
     var now = new AtomicReference<>(Instant.EPOCH);
-    var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    var place = new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), SecretRedactor.none())) {
-      var witness = new AuditLogWriter(audit, now::get);
+      var witness = new HttpAuditLogWriter(audit, now::get);
       var viewer =
           new CallerIdentity(
               "eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");

@@ -64,7 +64,7 @@ class HostChangesApiTest {
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
             served ->
-                Optional.of(ManagementRuntime.open(file, configuration, surroundings(), served)));
+                Optional.of(ServerAgentRuntime.open(file, configuration, surroundings(), served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()

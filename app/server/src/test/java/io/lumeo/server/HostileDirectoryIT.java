@@ -10,9 +10,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.local.SystemLocator;
+import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.service.pool.OfflinePoolAuditor;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.Change;
@@ -147,7 +147,7 @@ class HostileDirectoryIT {
     var up = run(UP);
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, OTHER_USER));
     assertThat(up.exitCode()).isEqualTo(8);
-    try (var volumes = DirectoryPoolSystem.files(pool).connect()) {
+    try (var volumes = DirectoryPoolStorageSystem.files(pool).connect()) {
       assertThatThrownBy(() -> volumes.volumes().open("window"))
           .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("cannot open external origin %s", secret);
@@ -168,7 +168,7 @@ class HostileDirectoryIT {
       ok("snapshot hold data@monday --dir DIR");
       assertThat(run("snapshot restore data@monday --file f --dry-run --dir DIR").output())
           .contains("copy f to");
-      var located = new SystemLocator(ProcessEnvironment.real(), options.selector()).locate("");
+      var located = new StorageSystemLocator(ProcessEnvironment.real(), options.selector()).locate("");
       system = located.configured().setup().system();
     }
     var data = system.inventory().volume("pool/data").orElseThrow();

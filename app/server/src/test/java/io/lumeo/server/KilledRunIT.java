@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.state.StateDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -69,9 +69,9 @@ class KilledRunIT {
   private static void missARun(Path state) throws Exception {
     Files.createDirectories(state);
     try (var database = StateDatabase.open(state.resolve("state.db"))) {
-      RunHistory.open(database)
+      JobRunHistory.open(database)
           .handledUpTo(
-              RecurringTask.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
+              RecurringHostJob.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
     }
   }
 

@@ -5,15 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.store.JournaledExtentStore;
@@ -50,12 +50,12 @@ class LargeFileTest {
   Path directory;
 
   private ClusterFixture cluster;
-  private AdminClient admin;
+  private ClusterAdminClient admin;
 
   @BeforeEach
   void start() throws Exception {
     cluster = ClusterFixture.start(directory, 1, 9);
-    admin = AdminClient.open(cluster.nodes().credentials());
+    admin = ClusterAdminClient.open(cluster.nodes().credentials());
   }
 
   @AfterEach
@@ -69,12 +69,12 @@ class LargeFileTest {
   void itIsResumedCodedRepairedAndOutlivesThreeOfItsDatanodes() throws Exception {
     assertThat(cluster.lumeo("client rule archive/ --erasure-coding 6+3")).doesNotContain("zone");
     // With eight machines in service it stays replicated.
-    ask(new AdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
+    ask(new ClusterAdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
     var file = uploadWithABreak();
     requireSame();
     assertThat(health(file).erasureCodedBytes()).isZero();
 
-    ask(new AdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
+    ask(new ClusterAdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
     awaitCoded(file);
     assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks())
         .as("full, except for less than one span")
@@ -101,7 +101,7 @@ class LargeFileTest {
       cluster.nodes().start(node);
     }
     // Until the masters query those datanodes, they assume that the fragments still exist.
-    until(() -> health(file).state() == FileHealth.State.HEALTHY && isRefilled(lost));
+    until(() -> health(file).state() == ClusterFileHealth.State.HEALTHY && isRefilled(lost));
     assertThat(cluster.lumeo("client verify archive/large")).contains("passed verification");
   }
 
@@ -136,9 +136,9 @@ class LargeFileTest {
 
   private void awaitCoded(FileVersion file) {
     until(() -> {
-      ask(new FileRequest.SealForEncoding());
+      ask(new ClusterFileRequest.SealForEncoding());
       return health(file).erasureCodedBytes() == SIZE_BYTES
-          && ask(new AdminRequest.GetStatus(false)).space().usedBytes() < SIZE_BYTES * 1.6;
+          && ask(new ClusterAdminRequest.GetStatus(false)).space().usedBytes() < SIZE_BYTES * 1.6;
     });
   }
 
@@ -146,7 +146,7 @@ class LargeFileTest {
   private void spoilAFragment(FileSegment segment) throws IOException {
     var fragment = Objects.requireNonNull(segment.stripe()).fragments().get(1);
     var node = fragment.current().getFirst().node();
-    ask(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+    ask(new ClusterAdminRequest.SetMode(node, NodeMode.MAINTENANCE));
     cluster.nodes().stop(node);
     try (var store = JournaledExtentStore.open(disk(node), 32L << 30, ExtentGeometry.STANDARD)) {
       store.write(fragment.pid(), 0, MemorySegment.ofArray(new byte[4096]));
@@ -154,7 +154,7 @@ class LargeFileTest {
     }
     cluster.nodes().start(node);
     cluster.nodes().awaitReady();
-    ask(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+    ask(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
   }
 
   private boolean isRefilled(List<String> nodes) throws Exception {
@@ -172,11 +172,11 @@ class LargeFileTest {
   }
 
   private FileSegment segmentAt(FileVersion file, long position) throws IOException {
-    return ask(new FileRequest.LocateSpans(file.id(), position)).segments().getFirst();
+    return ask(new ClusterFileRequest.LocateSpans(file.id(), position)).segments().getFirst();
   }
 
-  private FileHealth health(FileVersion file) throws IOException {
-    return ask(new FileRequest.GetHealth(file.id()));
+  private ClusterFileHealth health(FileVersion file) throws IOException {
+    return ask(new ClusterFileRequest.GetHealth(file.id()));
   }
 
   private <R extends Record> R ask(ClusterRequest<R> request) throws IOException {

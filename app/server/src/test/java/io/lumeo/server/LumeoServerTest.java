@@ -14,12 +14,12 @@ import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.pools.ExportController;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportController;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.service.client.DirectoryPoolSystem;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.naming.VolumeTags;
@@ -91,7 +91,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   private static StorageSystem system(String name, Path dir) {
-    return new DirectoryPoolSystem(
+    return new DirectoryPoolStorageSystem(
         name, dir, dir.resolve("state"), InstantSource.system(), new Random());
   }
 
@@ -455,9 +455,9 @@ class LumeoServerTest extends LumeoServerTestBase {
   }
 
   /// Reassigns the volume's name to another volume just before the change.
-  private record RenamingServing(ThinVolumeManager volumes) implements ExportController {
+  private record RenamingServing(ThinVolumeManager volumes) implements NbdExportController {
     @Override
-    public List<ExportView> exports() {
+    public List<NbdExportView> exports() {
       return List.of();
     }
 
@@ -482,7 +482,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       write(server, "vol0", 3);
       assertThat(new StartupBanner(server, directory, "lumeo").text())
           .contains(" in " + files.metadata() + " and " + files.data() + ".");
-      assertThat(RunningServer.find(directory)).isPresent();
+      assertThat(RunningServerInfo.find(directory)).isPresent();
     }
     assertThat(directory.resolve("pool.meta")).doesNotExist();
     try (var volumes = ThinVolumeManager.open(files, null)) {
@@ -541,7 +541,7 @@ class LumeoServerTest extends LumeoServerTestBase {
   @Test
   void unexpectedFailureClosesAllListeners(@TempDir Path elsewhere) throws Exception {
     var socket = elsewhere.resolve("s");
-    ManagementRuntime.Factory failing =
+    ServerAgentRuntime.Factory failing =
         _ -> {
           throw new UnsupportedOperationException();
         };
@@ -643,7 +643,7 @@ class LumeoServerTest extends LumeoServerTestBase {
           .isEqualTo("nbd://[::1]:%d/vol0".formatted(tcp(server).getPort()));
       assertThat(new StartupBanner(server, directory, "lumeo").text())
           .contains("REST   http://[::1]:%d/api/v1/".formatted(server.restAddress().getPort()));
-      assertThat(RunningServer.find(directory)).isPresent();
+      assertThat(RunningServerInfo.find(directory)).isPresent();
     }
   }
 
@@ -671,7 +671,7 @@ class LumeoServerTest extends LumeoServerTestBase {
       assertThat(text.contains("every user of this machine can use it")).isEqualTo(tcp);
       assertThat(text.contains("volume mount")).isEqualTo(unix);
       assertThat(text.contains("NBD    not served (--nbd none)")).isEqualTo(!unix && !tcp);
-      var running = RunningServer.find(directory).orElseThrow();
+      var running = RunningServerInfo.find(directory).orElseThrow();
       assertThat(running.nbdSocket() != null).isEqualTo(unix);
       assertThat(running.nbdPort() != null).isEqualTo(tcp);
       assertThat(LumeoInProcess.run("volume export DIR:vol0", directory).output())
@@ -712,7 +712,7 @@ class LumeoServerTest extends LumeoServerTestBase {
           .hasMessage(
               "%s is already served by process %d; use that server, or stop it with 'kill %2$d'",
               directory, ProcessHandle.current().pid());
-      assertThat(RunningServer.find(directory)).isPresent();
+      assertThat(RunningServerInfo.find(directory)).isPresent();
     }
   }
 

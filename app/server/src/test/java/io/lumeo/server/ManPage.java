@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.UsageLayout;
+import io.lumeo.cli.HelpLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -200,7 +200,7 @@ final class ManPage {
   private void examples(CommandSpec spec) {
     raw(
         ".RS\n.nf\n%s\n.fi\n.RE\n"
-            .formatted(escaped(String.join("\n", UsageLayout.examples(spec)))));
+            .formatted(escaped(String.join("\n", HelpLayout.examples(spec)))));
   }
 
   private void arguments(CommandSpec spec) {

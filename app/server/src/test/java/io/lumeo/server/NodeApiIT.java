@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -321,8 +321,8 @@ class NodeApiIT {
     awaitPlain(path + "/status", "\"status\":\"down\"");
     assertThat(cluster.run("doctor").output()).contains("datanode-1 is down", "check the port");
     assertThat(admin(follower, "DELETE", path)).startsWith("200");
-    try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      assertThat(client.call(new AdminRequest.ListEnrolledPeers(-1)).toString())
+    try (var client = ClusterAdminClient.open(cluster.nodes().credentials())) {
+      assertThat(client.call(new ClusterAdminRequest.ListEnrolledPeers(-1)).toString())
           .contains("datanode-1], revocations=1");
     }
     assertThat(admin(follower, "DELETE", "/api/v1/nodes/" + follower))
@@ -376,8 +376,8 @@ class NodeApiIT {
         DATANODE,
         new DatanodeStats(
             DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
-    try (var client = AdminClient.open(cluster.nodes().credentials())) {
-      var status = new AdminRequest.GetStatus(false);
+    try (var client = ClusterAdminClient.open(cluster.nodes().credentials())) {
+      var status = new ClusterAdminRequest.GetStatus(false);
       await()
           .atMost(TestTimeouts.HANG)
           .until(() -> client.call(status).datanodeStats().containsAll(planted.values()));
@@ -420,9 +420,9 @@ class NodeApiIT {
   private record Repaired(long term, long replicas) {}
 
   private Repaired repaired() throws IOException {
-    try (var client = AdminClient.open(cluster.nodes().credentials())) {
+    try (var client = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var status =
-          client.call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
+          client.call(new ClusterAdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
       return new Repaired(status.masters().term(), status.healing().repairedReplicas());
     }
   }

@@ -75,7 +75,7 @@ class OperationsApiTest {
             ServerOptions.onFreePorts(dir),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(
+                    ServerAgentRuntime.open(
                         own.file(), own.read(), ProcessEnvironment.real(), pool)));
     running = Optional.of(server);
     server.startManagement();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.TmpfsTempDirFactory;
@@ -27,7 +27,7 @@ class PinnedVolumesTest {
   void pinnedVolumeRequiresTierAndReservesAndReleasesSpace(
       @TempDir(factory = TmpfsTempDirFactory.class) Path directory) throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 1);
-        var admin = AdminClient.open(cluster.nodes().credentials())) {
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));
       addFastDisk(cluster, directory.resolve("fast"), 2 * EXTENT);
       await().until(() -> tier(admin) != null);
@@ -61,9 +61,9 @@ class PinnedVolumesTest {
         .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
   }
 
-  private static DatanodeStatus.@Nullable TierUsage tier(AdminClient admin) throws IOException {
+  private static DatanodeStatus.@Nullable TierUsage tier(ClusterAdminClient admin) throws IOException {
     return admin
-        .call(new AdminRequest.GetStatus(false))
+        .call(new ClusterAdminRequest.GetStatus(false))
         .datanodes()
         .getFirst()
         .status()

@@ -70,7 +70,7 @@ final class ServerFixture implements AutoCloseable {
             ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
-                    ManagementRuntime.open(
+                    ServerAgentRuntime.open(
                         own.file(), own.read(), ProcessEnvironment.real(), pool)));
     owner = "Bearer " + Files.readString(directory.resolve("token")).strip();
     server.startManagement();

@@ -539,7 +539,7 @@ class ThirdPartyDriverTest {
         LumeoServer.start(
             ServerOptions.onFreePorts(pool),
             served ->
-                Optional.of(ManagementRuntime.open(file, configuration, environment(), served)));
+                Optional.of(ServerAgentRuntime.open(file, configuration, environment(), served)));
     server.startManagement();
     api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
     await()

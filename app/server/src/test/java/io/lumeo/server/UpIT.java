@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ class UpIT {
     try (var up = LumeoProcess.upIn(scratch)) {
       assertThat(up.log()).contains("Created a pool of ", " in lumeo-data.\n");
       assertThat(scratch.resolve("lumeo-data/pool.meta")).exists();
-      assertThat(RunningServer.find(scratch.resolve("lumeo-data")).orElseThrow().nbdPort())
+      assertThat(RunningServerInfo.find(scratch.resolve("lumeo-data")).orElseThrow().nbdPort())
           .as("NBD over TCP, which nobody asked for")
           .isNull();
       var list = LumeoProcess.runIn(scratch, "volume", "list");
@@ -144,7 +144,7 @@ class UpIT {
                           + " %d'%n")
                       .formatted(directory, up.pid())));
     }
-    assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();
+    assertThat(RunningServerInfo.find(directory)).as("once it was killed").isEmpty();
   }
 
   private static void write(LumeoProcess up, int value) throws Exception {

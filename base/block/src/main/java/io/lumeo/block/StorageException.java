@@ -2,7 +2,7 @@ package io.lumeo.block;
 
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// An expected failure of a device or pool, with one subclass per cause. The message is one line
 /// that gives the failure, its subject, the reason and a fix. Any other [IOException] comes from
 /// the operating system.
-public abstract sealed class StorageException extends IOException implements ProblemSource {
+public abstract sealed class StorageException extends IOException implements ProblemDescribingException {
   private static final long serialVersionUID = 1;
   private final transient Problem problem;
 

@@ -91,11 +91,11 @@ public final class LocalCommandRunner implements CommandRunner {
   /// A root process cannot be killed from here, so `timeout` enforces the deadline.
   private CommandResult runWrapped(HostCommand command)
       throws HostCommandException, InterruptedException {
-    var wrapper = new CommandWrapper(command, true);
+    var wrapper = new RemoteCommandTimeoutWrapper(command, true);
     return wrapper.interpret(runAsRoot(wrapper, wrapper.arguments()), host());
   }
 
-  private CommandResult runAsRoot(CommandWrapper wrapper, List<String> arguments)
+  private CommandResult runAsRoot(RemoteCommandTimeoutWrapper wrapper, List<String> arguments)
       throws HostCommandException, InterruptedException {
     var command = wrapper.command();
     var run =

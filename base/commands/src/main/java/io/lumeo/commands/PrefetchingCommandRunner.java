@@ -29,7 +29,7 @@ final class PrefetchingCommandRunner implements CommandRunner {
     ///
     /// @param summary supplies the text for messages and the timeout
     /// @param arguments the wrapped command line
-    CommandResult run(CommandWrapper summary, List<String> arguments)
+    CommandResult run(RemoteCommandTimeoutWrapper summary, List<String> arguments)
         throws HostCommandException, InterruptedException;
   }
 
@@ -52,8 +52,8 @@ final class PrefetchingCommandRunner implements CommandRunner {
         ShellQuoter.script(batchable.stream().map(HostCommand::arguments).toList(), marker);
     var result =
         transport.run(
-            new CommandWrapper(HostCommand.of(programs).withTimeout(deadline), sudo),
-            new CommandWrapper(HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo)
+            new RemoteCommandTimeoutWrapper(HostCommand.of(programs).withTimeout(deadline), sudo),
+            new RemoteCommandTimeoutWrapper(HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo)
                 .arguments());
     return new PrefetchingCommandRunner(host, results(batchable, result, marker));
   }

@@ -101,7 +101,7 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
 
   @Override
   public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
-    var wrapper = new CommandWrapper(command, sudo);
+    var wrapper = new RemoteCommandTimeoutWrapper(command, sudo);
     return wrapper.interpret(runRemotely(wrapper, remote(wrapper.arguments())), host());
   }
 
@@ -112,7 +112,7 @@ public final class SshCommandRunner implements CommandRunner, AutoCloseable {
     return PrefetchingCommandRunner.runBatch(this, sudo, commands, this::runRemotely);
   }
 
-  private CommandResult runRemotely(CommandWrapper wrapper, List<String> arguments)
+  private CommandResult runRemotely(RemoteCommandTimeoutWrapper wrapper, List<String> arguments)
       throws HostCommandException, InterruptedException {
     var line = sshLine();
     line.add(ShellQuoter.commandLine(arguments));

@@ -258,7 +258,7 @@ class LocalCommandRunnerTest {
         """);
     Files.setPosixFilePermissions(sudo, PosixFilePermissions.fromString("rwx------"));
     var wrapper =
-        new CommandWrapper(HostCommand.of("sleep", "60").withTimeout(Duration.ofMillis(800)), true);
+        new RemoteCommandTimeoutWrapper(HostCommand.of("sleep", "60").withTimeout(Duration.ofMillis(800)), true);
     var line = wrapper.arguments();
     assertThat(line).startsWith("sudo", "-n", "--", "env", "-i").endsWith("1", "sleep", "60");
     line.set(0, sudo.toString());
@@ -272,7 +272,7 @@ class LocalCommandRunnerTest {
 
   @Test
   void aCommandThatOutlivesItsWrapperIsStuck() {
-    var wrapper = new CommandWrapper(HostCommand.of("dd"), true);
+    var wrapper = new RemoteCommandTimeoutWrapper(HostCommand.of("dd"), true);
     var run =
         new ProcessRunner(
             wrapper.command(), "h", Duration.ofMillis(200), ProcessTerminator.BY_SIGNALS);
@@ -283,7 +283,7 @@ class LocalCommandRunnerTest {
 
   @Test
   void aSudoFailureIsNotStarted() {
-    var wrapper = new CommandWrapper(HostCommand.of("lvs"), true);
+    var wrapper = new RemoteCommandTimeoutWrapper(HostCommand.of("lvs"), true);
     var refused =
         new CommandResult(1, "", "sudo: a password is required\n", Duration.ofMillis(5), false);
     assertThatThrownBy(() -> wrapper.interpret(refused, "h"))
@@ -294,7 +294,7 @@ class LocalCommandRunnerTest {
             127, "", "timeout: failed to run command 'lvs'\n", Duration.ofMillis(5), false);
     assertThatThrownBy(() -> wrapper.interpret(missing, "h"))
         .isInstanceOf(HostCommandException.NotStarted.class);
-    assertThatThrownBy(() -> new CommandWrapper(HostCommand.of("a=b"), false))
+    assertThatThrownBy(() -> new RemoteCommandTimeoutWrapper(HostCommand.of("a=b"), false))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

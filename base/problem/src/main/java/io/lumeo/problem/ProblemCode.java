@@ -189,7 +189,7 @@ public enum ProblemCode {
   CHANGED,
   KEY_REUSED,
   BAD_REQUEST,
-  @UnknownValue
+  @EnumFallback
   UNKNOWN,
 
   EVENT(Category.EVENT, INFO, null);

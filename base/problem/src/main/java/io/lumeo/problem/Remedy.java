@@ -115,8 +115,8 @@ public record Remedy(
 
   /// Loads the formatter on first use.
   private static final class FormatterHolder {
-    static final CommandFormatter FORMATTER =
-        ServiceLoader.load(CommandFormatter.class, Remedy.class.getClassLoader())
+    static final RemedyCommandFormatter FORMATTER =
+        ServiceLoader.load(RemedyCommandFormatter.class, Remedy.class.getClassLoader())
             .findFirst()
             .orElse(FormatterHolder::describe);
 

@@ -6,7 +6,7 @@ import java.util.TreeMap;
 /// The typed action of a [Remedy], with the names of its parameters.
 public enum RemedyAction {
   /// Only an instruction for the operator.
-  @UnknownValue
+  @EnumFallback
   NONE,
   /// Runs a third-party program, such as `lvs`.
   RUN_PROGRAM("command"),

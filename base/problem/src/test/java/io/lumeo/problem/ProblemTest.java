@@ -62,7 +62,7 @@ class ProblemTest {
 
   @Test
   void aForeignExceptionIsAnIoError() {
-    assertThat(ProblemSource.problemOf(new IOException()))
+    assertThat(ProblemDescribingException.problemOf(new IOException()))
         .isEqualTo(Problem.of(ProblemCode.IO_ERROR, "", "IOException"));
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// cache never mixes two versions.
 final class FileInode extends Inode {
   private final VersionedFileStore files;
-  private final StreamingUploader uploads;
+  private final FuseStreamingUploader uploads;
   private final InstantSource clock;
   private @Nullable FileVersion stored;
   private volatile @Nullable PendingFileWrite pendingWrite;
@@ -31,7 +31,7 @@ final class FileInode extends Inode {
       String path,
       @Nullable FileVersion stored,
       VersionedFileStore files,
-      StreamingUploader uploads,
+      FuseStreamingUploader uploads,
       InstantSource clock) {
     super(id, path);
     this.stored = stored;

@@ -99,13 +99,13 @@ record FuseReplyEncoder(int user, int group) {
     return allocate(80)
         .position(5 * Long.BYTES)
         .putInt(PAGE_BYTES)
-        .putInt(DirectoryCursor.MAX_NAME_BYTES)
+        .putInt(FuseDirectoryCursor.MAX_NAME_BYTES)
         .putInt(PAGE_BYTES)
         .array();
   }
 
   /// Encodes as many `fuse_dirent` as fit. Each contains the index of the next.
-  static byte[] entries(List<DirectoryCursor.Entry> entries, long firstIndex, int maxBytes) {
+  static byte[] entries(List<FuseDirectoryCursor.Entry> entries, long firstIndex, int maxBytes) {
     var out = allocate(maxBytes);
     long next = firstIndex;
     for (var entry : entries) {

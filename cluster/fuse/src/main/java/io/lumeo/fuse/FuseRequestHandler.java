@@ -27,14 +27,14 @@ final class FuseRequestHandler {
   /// About 30,000 years, the maximum that [InodeAttributes] can parse.
   private static final long MAX_SECONDS = 999_999_999_998L;
 
-  private final DirectoryTree tree;
-  private final ReadAheadCache downloads;
+  private final FuseDirectoryTree tree;
+  private final FuseReadAheadCache downloads;
   private final ProcessInspector processes;
   private final FuseReplyEncoder replies;
   private final Consumer<String> warnings;
   private final AtomicLong lastHandle = new AtomicLong();
   private final Map<Long, OpenFileHandle> openFiles = new ConcurrentHashMap<>();
-  private final Map<Long, DirectoryCursor> openDirectories = new ConcurrentHashMap<>();
+  private final Map<Long, FuseDirectoryCursor> openDirectories = new ConcurrentHashMap<>();
 
   /// Creates a handler.
   ///
@@ -48,9 +48,9 @@ final class FuseRequestHandler {
       InstantSource clock,
       Consumer<String> warnings) {
     this.tree =
-        new DirectoryTree(
-            files, prefix, new StreamingUploader(files, threads), clock, openFiles::values);
-    this.downloads = new ReadAheadCache(files);
+        new FuseDirectoryTree(
+            files, prefix, new FuseStreamingUploader(files, threads), clock, openFiles::values);
+    this.downloads = new FuseReadAheadCache(files);
     this.processes = processes;
     this.replies = replies;
     this.warnings = warnings;

@@ -22,12 +22,12 @@ final class PendingFileWrite {
   InodeAttributes attributes;
 
   private final FilePrecondition createPrecondition;
-  private final StreamingUploader uploads;
+  private final FuseStreamingUploader uploads;
 
   /// The version being appended to, if any.
   private @Nullable FileVersion base;
 
-  private StreamingUploader.@Nullable UploadPipe put;
+  private FuseStreamingUploader.@Nullable UploadPipe put;
 
   /// The lowest offset for the next write. The rest of the file is zeros.
   private long end;
@@ -39,7 +39,7 @@ final class PendingFileWrite {
       @Nullable FileVersion base,
       FilePrecondition createPrecondition,
       InodeAttributes attributes,
-      StreamingUploader uploads) {
+      FuseStreamingUploader uploads) {
     this.writer = writer;
     this.base = base;
     this.createPrecondition = createPrecondition;
@@ -105,7 +105,7 @@ final class PendingFileWrite {
     }
   }
 
-  private StreamingUploader.UploadPipe padTo(String path, long offset) throws IOException {
+  private FuseStreamingUploader.UploadPipe padTo(String path, long offset) throws IOException {
     if (put == null) {
       put =
           uploads.begin(

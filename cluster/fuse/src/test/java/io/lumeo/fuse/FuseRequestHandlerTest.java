@@ -183,7 +183,7 @@ class FuseRequestHandlerTest {
   void concurrentUploadsAreLimited() throws IOException {
     var first = kernel.create("first", 0);
     kernel.write(first, 0, "x");
-    for (int i = 1; i < StreamingUploader.MAX_CONCURRENT_UPLOADS; i++) {
+    for (int i = 1; i < FuseStreamingUploader.MAX_CONCURRENT_UPLOADS; i++) {
       kernel.write(kernel.create("f" + i, 0), 0, "x");
     }
     fails(Errno.ENFILE, () -> kernel.write(kernel.create("refused", 0), 0, "x"));

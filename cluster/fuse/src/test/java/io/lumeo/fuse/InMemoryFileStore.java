@@ -6,9 +6,9 @@ import io.lumeo.cluster.files.EtagCalculator;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -65,7 +65,7 @@ final class InMemoryFileStore {
             case "head" -> head((String) with[0]);
             case "delete" -> delete((String) with[0], (FilePrecondition) with[1]);
             case "read" -> read((FileVersion) with[0], (long) with[1], (long) with[2]);
-            case "list" -> list((FileQuery) with[0]);
+            case "list" -> list((FileListingQuery) with[0]);
             default -> throw new UnsupportedOperationException(method.getName());
           };
         };
@@ -148,7 +148,7 @@ final class InMemoryFileStore {
     };
   }
 
-  private synchronized FilePage list(FileQuery query) {
+  private synchronized FileListingPage list(FileListingQuery query) {
     int start = query.prefix().length();
     var names =
         current.keySet().stream()
@@ -173,8 +173,8 @@ final class InMemoryFileStore {
     var next =
         page.size() == names.size()
             ? null
-            : new FileQuery(
+            : new FileListingQuery(
                 query.scope(), query.prefix(), query.delimiter(), page.getLast(), 0, query.limit());
-    return new FilePage(files, directories, next, false);
+    return new FileListingPage(files, directories, next, false);
   }
 }

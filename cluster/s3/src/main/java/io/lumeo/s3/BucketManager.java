@@ -3,9 +3,9 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.s3.S3Exception.Code;
@@ -48,7 +48,7 @@ public final class BucketManager {
   /// @throws IOException if the request to the masters fails
   public SortedMap<String, Instant> all() throws IOException {
     var buckets = new TreeMap<String, Instant>();
-    for (var query = FileQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
+    for (var query = FileListingQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
       var page = files.list(query);
       page.directories().stream()
           .map(directory -> directory.substring(0, directory.length() - 1))
@@ -181,18 +181,18 @@ public final class BucketManager {
   ///
   /// @throws IOException if the request to the masters fails
   public boolean keepsVersions(String bucket) throws IOException {
-    return DirectoryRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
+    return DirectoryStorageRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 
   /// Leftover uploads would use space for a week and reappear in a new bucket of the same name.
   private void abortUploads(String bucket) throws IOException {
     List<MultipartUpload> page;
     do {
-      page = files.uploads(bucket + "/", "", 0, FileQuery.MAX_LIMIT);
+      page = files.uploads(bucket + "/", "", 0, FileListingQuery.MAX_LIMIT);
       for (var upload : page) {
         files.abortUpload(upload.id());
       }
-    } while (page.size() == FileQuery.MAX_LIMIT);
+    } while (page.size() == FileListingQuery.MAX_LIMIT);
   }
 
   private boolean isRegistered(String bucket) throws IOException {
@@ -207,7 +207,7 @@ public final class BucketManager {
 
   private boolean hasFiles(String bucket) throws IOException {
     var scope = keepsVersions(bucket) ? Scope.VERSIONS : Scope.CURRENT;
-    return !files.list(new FileQuery(scope, bucket + "/", "", "", 0, 1)).files().isEmpty();
+    return !files.list(new FileListingQuery(scope, bucket + "/", "", "", 0, 1)).files().isEmpty();
   }
 
   static S3Exception noSuchBucket() {

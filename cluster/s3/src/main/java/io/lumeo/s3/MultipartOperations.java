@@ -151,7 +151,7 @@ final class MultipartOperations {
     var delimiter = request.parameter("delimiter").orElse("");
     var marker = request.parameter("key-marker").orElse("");
     var idMarker = request.parameter("upload-id-marker").orElse("");
-    var encoding = KeyEncoding.of(request);
+    var encoding = S3KeyEncoding.of(request);
     int limit = Math.clamp(request.intParameter("max-uploads", MAX_LISTED), 1, MAX_LISTED);
     buckets.require(call.bucket());
     var after = marker.isEmpty() ? "" : call.bucket() + "/" + marker;
@@ -204,7 +204,7 @@ final class MultipartOperations {
     }
     var more =
         new HashMap<>(
-            new MultipartLayout(parts.stream().map(MultipartUpload.Part::sizeBytes).toList())
+            new MultipartPartSizes(parts.stream().map(MultipartUpload.Part::sizeBytes).toList())
                 .toMetadata());
     digestValue.ifPresent(it -> more.put(it.algorithm().header(), it.text()));
     more.putAll(versions.beginWrite(call.bucket(), upload.path()));
@@ -248,7 +248,7 @@ final class MultipartOperations {
   }
 
   /// The upload may have been aborted since it was found.
-  private static <T> T mapNotFound(ClusterOperation<T> step) throws IOException {
+  private static <T> T mapNotFound(ClusterCallable<T> step) throws IOException {
     try {
       return step.run();
     } catch (ClusterException e) {

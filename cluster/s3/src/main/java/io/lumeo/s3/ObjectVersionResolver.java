@@ -2,7 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.PercentEncoding;
 import io.lumeo.http.UserRole;
@@ -70,7 +70,7 @@ final class ObjectVersionResolver {
 
   /// Resolves an object and runs the handler, retrying if the object is replaced in between. A read
   /// that races with a write thus sees either the old or the new object.
-  S3Response resolveAndRun(ClusterOperation<FileVersion> find, VersionHandler handler)
+  S3Response resolveAndRun(ClusterCallable<FileVersion> find, VersionHandler handler)
       throws IOException {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       var file = find.run();
@@ -95,7 +95,7 @@ final class ObjectVersionResolver {
       return files.version(parseId(version)).filter(it -> it.path().equals(path)).stream().toList();
     }
     var found = new ArrayList<FileVersion>();
-    for (var query = FileQuery.of(FileQuery.Scope.VERSIONS, path, ""); query != null; ) {
+    for (var query = FileListingQuery.of(FileListingQuery.Scope.VERSIONS, path, ""); query != null; ) {
       var page = files.list(query);
       page.files().stream()
           .filter(file -> file.path().equals(path) && versioning.isNull(file))

@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.PercentEncoding;
-import io.lumeo.http.ServerExchange;
+import io.lumeo.http.HttpServerExchange;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.s3.auth.AwsSignatureV4;
@@ -25,8 +25,8 @@ final class S3Handler implements HttpServer.Handler {
   private final AccessKeyStore keys;
   private final S3Router router;
   private final RequestLog log;
-  private final AdmissionController admission =
-      new AdmissionController(32, 24, Duration.ofSeconds(30), System::nanoTime);
+  private final S3AdmissionController admission =
+      new S3AdmissionController(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
   S3Handler(
       VersionedFileStore files, @Nullable String domain, InstantSource clock, RequestLog log) {
@@ -97,7 +97,7 @@ final class S3Handler implements HttpServer.Handler {
     }
   }
 
-  private S3Response route(S3Request signed, ServerExchange exchange, S3RequestLogger logger)
+  private S3Response route(S3Request signed, HttpServerExchange exchange, S3RequestLogger logger)
       throws IOException {
     var request = signed.withQueryHeaders().toPathStyle(domain);
     logger.onParsed(request);

@@ -39,18 +39,18 @@ final class S3Router {
           "x-amz-bucket-object-lock-enabled", Set.of("false", "False"));
 
   private final BucketOperations buckets;
-  private final ListOperations listings;
-  private final ObjectOperations objects;
-  private final DeleteOperations deletions;
+  private final S3ListOperations listings;
+  private final S3ObjectOperations objects;
+  private final S3DeleteOperations deletions;
   private final MultipartOperations uploads;
 
   S3Router(VersionedFileStore files, InstantSource clock) {
     var all = new BucketManager(files, clock);
     var versions = new ObjectVersionResolver(files, all);
     buckets = new BucketOperations(all);
-    listings = new ListOperations(files, all);
-    objects = new ObjectOperations(files, all, versions);
-    deletions = new DeleteOperations(files, all, versions);
+    listings = new S3ListOperations(files, all);
+    objects = new S3ObjectOperations(files, all, versions);
+    deletions = new S3DeleteOperations(files, all, versions);
     uploads = new MultipartOperations(files, all, versions);
   }
 

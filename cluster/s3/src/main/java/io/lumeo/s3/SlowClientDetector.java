@@ -1,12 +1,12 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.ServerExchange;
+import io.lumeo.http.HttpServerExchange;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Detects a client that transfers less than 1 MiB/s. Only time spent waiting for the client
 /// counts, not time spent waiting for the cluster, and a fast start earns no credit. Thread-safe.
-final class SlowClientDetector implements ServerExchange.TransferListener {
+final class SlowClientDetector implements HttpServerExchange.TransferListener {
   private static final long MIN_BYTES_PER_SECOND = 1 << 20;
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.testing.RecordSamples;
 import java.lang.reflect.Proxy;
@@ -58,9 +58,9 @@ class BucketManagerTest {
             (_, method, _) ->
                 switch (method.getName()) {
                   case "property" -> Optional.empty();
-                  case "rules" -> List.of(DirectoryRule.DEFAULT);
+                  case "rules" -> List.of(DirectoryStorageRule.DEFAULT);
                   case "list" ->
-                      new FilePage(RecordSamples.of(FileVersion.class), List.of(), null, false);
+                      new FileListingPage(RecordSamples.of(FileVersion.class), List.of(), null, false);
                   default -> throw new ClusterException(code, "refused");
                 });
     return new BucketManager((VersionedFileStore) files, InstantSource.system());

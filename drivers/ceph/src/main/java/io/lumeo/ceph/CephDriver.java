@@ -4,7 +4,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -57,7 +57,7 @@ public final class CephDriver implements StorageDriver {
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageSystemException {
-    return open(name, options, state, clock, VolumeInspector.NONE);
+    return open(name, options, state, clock, VolumeFileSystemInspector.NONE);
   }
 
   @Override
@@ -66,10 +66,10 @@ public final class CephDriver implements StorageDriver {
       Map<String, String> options,
       Path state,
       InstantSource clock,
-      VolumeInspector host)
+      VolumeFileSystemInspector host)
       throws StorageSystemException {
     var settings = CephSettings.of(name, options);
-    return new CephSystem(
+    return new CephStorageSystem(
         name,
         new CephClient(settings.commands(), settings),
         settings.inspector(host),
@@ -88,9 +88,9 @@ public final class CephDriver implements StorageDriver {
       Map<String, String> options,
       Path state,
       InstantSource clock,
-      VolumeInspector inspector)
+      VolumeFileSystemInspector inspector)
       throws StorageSystemException {
-    return new CephSystem(
+    return new CephStorageSystem(
         name,
         new CephClient(host, CephSettings.of(name, options)),
         inspector,

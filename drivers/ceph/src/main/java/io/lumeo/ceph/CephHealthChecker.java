@@ -264,7 +264,7 @@ record CephHealthChecker(
 
   /// A snapshot holds at most the smaller of its own data and the data written before the next
   /// snapshot.
-  private void checkSnapshotSpace(NamespaceListing listing) {
+  private void checkSnapshotSpace(RbdNamespaceListing listing) {
     for (var image : listing.volumes()) {
       if (image.isSnapshot()) {
         continue;

@@ -43,7 +43,7 @@ record CephInventory(
     Instant takenAt,
     OsdMap map,
     CephClusterStats stats,
-    List<NamespaceListing> listings,
+    List<RbdNamespaceListing> listings,
     Map<Long, OsdMap.RadosPool> defaultDataPools,
     List<String> warnings,
     Map<String, RbdDeviceMapping> mappings,
@@ -56,7 +56,7 @@ record CephInventory(
   static CephInventory read(
       CephClient client,
       CephStateReader reader,
-      ImageLocationCache locations,
+      RbdImageLocationCache locations,
       Instant now,
       OsdMap map,
       CephClusterStats stats,
@@ -100,11 +100,11 @@ record CephInventory(
   }
 
   /// Returns the listing of the namespace that is or contains this uuid.
-  Optional<NamespaceListing> listingOf(String uuid) {
+  Optional<RbdNamespaceListing> listingOf(String uuid) {
     return listings.stream()
         .filter(it -> it.contains(uuid))
         .findFirst()
-        .or(() -> pool(uuid).map(NamespaceListing::empty));
+        .or(() -> pool(uuid).map(RbdNamespaceListing::empty));
   }
 
   /// The pools of the model: the namespaces, then the other pools that hold data of their images.
@@ -115,7 +115,7 @@ record CephInventory(
             .map(item -> item.image().dataPool())
             .filter(Objects::nonNull);
     return Stream.concat(
-            listings.stream().map(NamespaceListing::namespace),
+            listings.stream().map(RbdNamespaceListing::namespace),
             Stream.concat(defaultDataPools.values().stream(), ofImages)
                 .distinct()
                 .map(map::defaultNamespace))

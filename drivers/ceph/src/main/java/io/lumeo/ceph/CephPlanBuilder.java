@@ -13,7 +13,7 @@ import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Ceph's own trash does not accept snapshots, so Lumeo does not use it. Images that other tools
 /// moved there can be restored and removed.
-final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
+final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   private final CephClient client;
-  private final ImageUsageProbe probe;
-  private final NamespaceListing listing;
+  private final RbdImageUsageProbe probe;
+  private final RbdNamespaceListing listing;
   private final SharedPlanState shared;
 
   /// Shared by all builders of a plan.
   private static final class SharedPlanState {
     final String inspectorTag;
-    final List<NamespaceListing> listings;
+    final List<RbdNamespaceListing> listings;
     final Map<String, CephPlanBuilder> byImage = new HashMap<>();
     final List<RbdVolume> touched = new ArrayList<>();
     int temporaryNames;
 
-    SharedPlanState(String inspectorTag, List<NamespaceListing> listings) {
+    SharedPlanState(String inspectorTag, List<RbdNamespaceListing> listings) {
       this.inspectorTag = inspectorTag;
       this.listings = listings;
     }
@@ -54,9 +54,9 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   CephPlanBuilder(
       PlanId id,
       CephClient client,
-      ImageUsageProbe probe,
+      RbdImageUsageProbe probe,
       String inspectorTag,
-      List<NamespaceListing> listings) {
+      List<RbdNamespaceListing> listings) {
     super(id);
     this.client = client;
     this.probe = probe;
@@ -107,7 +107,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   }
 
   @Override
-  protected void update(VolumeUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
     var item = touch(update.uuid());
     var name = update.storedName();
     var old = item.label();
@@ -126,7 +126,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     if (update.leavesTrash() && item.image().inRbdTrash()) {
       step(
           update.title(),
-          CephStep.Action.RESTORE,
+          CephPlanStep.Action.RESTORE,
           item,
           "",
           client.rbd("trash", "restore", "--image", name, spec(item.image().id())));
@@ -140,7 +140,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     if (item.isSnapshot() && protect != item.tags().contains(RbdVolume.PROTECTED)) {
       step(
           "change the protection of '%s'".formatted(item.name()),
-          CephStep.Action.PROTECT,
+          CephPlanStep.Action.PROTECT,
           item,
           protect,
           client.rbd("snap", protect ? "protect" : "unprotect", item.spec()));
@@ -158,7 +158,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     } else if (item.isSnapshot() || image.snapshots().isEmpty()) {
       addRemoveStep(item, removeCommand(client, item.spec()));
       var holder = listing.imageOf(item);
-      if (item.isSnapshot() && NamespaceListing.isHidden(holder) && image.snapshots().size() == 1) {
+      if (item.isSnapshot() && RbdNamespaceListing.isHidden(holder) && image.snapshots().size() == 1) {
         addRemoveStep(holder, removeCommand(client, holder.spec()));
       }
     } else {
@@ -173,7 +173,7 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   private void addRemoveStep(RbdVolume item, List<String> arguments) {
     step(
         "permanently remove '%s'".formatted(item.name()),
-        CephStep.Action.REMOVE,
+        CephPlanStep.Action.REMOVE,
         item,
         "",
         arguments);
@@ -183,12 +183,12 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     return client;
   }
 
-  /// See [NamespaceLockManager#inspectorTag].
+  /// See [RbdNamespaceLockManager#inspectorTag].
   String inspectorTag() {
     return shared.inspectorTag;
   }
 
-  NamespaceListing listing() {
+  RbdNamespaceListing listing() {
     return listing;
   }
 
@@ -196,8 +196,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     return listing.namespace().spec(path);
   }
 
-  CephStep.Target target(String path) {
-    return new CephStep.Target(listing.namespace().uuid(), path);
+  CephPlanStep.Target target(String path) {
+    return new CephPlanStep.Target(listing.namespace().uuid(), path);
   }
 
   // --- validation
@@ -250,8 +250,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   void addCreateStep(String title, String path, List<String> arguments) {
     step(
         title,
-        new CephStep(
-            CephStep.Action.CREATE,
+        new CephPlanStep(
+            CephPlanStep.Action.CREATE,
             List.of(target(path)),
             "",
             "",
@@ -264,13 +264,13 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(name),
-        new CephStep(
-            CephStep.Action.LABEL,
+        new CephPlanStep(
+            CephPlanStep.Action.LABEL,
             List.of(target(path)),
             "",
             text,
-            omapCommand("setomapval", CephStep.NEW_KEY, text),
-            omapCommand("rmomapkey", CephStep.NEW_KEY)));
+            omapCommand("setomapval", CephPlanStep.NEW_KEY, text),
+            omapCommand("rmomapkey", CephPlanStep.NEW_KEY)));
   }
 
   /// Labels a volume created by [#addCreateStep] and gives it its final name. An image is not
@@ -284,8 +284,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(item.name()),
-        new CephStep(
-            CephStep.Action.LABEL,
+        new CephPlanStep(
+            CephPlanStep.Action.LABEL,
             List.of(target(item.path())),
             item.key(),
             text,
@@ -309,8 +309,8 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
     var to = path.substring(0, path.indexOf('@') + 1) + name;
     step(
         title,
-        new CephStep(
-            CephStep.Action.RENAME,
+        new CephPlanStep(
+            CephPlanStep.Action.RENAME,
             List.of(target(path)),
             key,
             to,
@@ -333,10 +333,10 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
 
   /// Adds an irreversible step on an existing volume.
   void step(
-      String title, CephStep.Action action, RbdVolume item, Object value, List<String> arguments) {
+      String title, CephPlanStep.Action action, RbdVolume item, Object value, List<String> arguments) {
     step(
         title,
-        new CephStep(
+        new CephPlanStep(
             action,
             List.of(target(item.path())),
             item.key(),
@@ -345,12 +345,12 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
             List.of()));
   }
 
-  void step(String title, CephStep step) {
+  void step(String title, CephPlanStep step) {
     addStep(step, new Plan.Step(title, step.arguments(), step.undo()));
   }
 
   /// @throws OutOfSpace if the pool is full and a step would block
-  ExecutablePlan<CephStep> finish(String system, Change change, long sequence) throws OutOfSpace {
+  ExecutablePlan<CephPlanStep> finish(String system, Change change, long sequence) throws OutOfSpace {
     var namespace = listing.namespace();
     if (!(change instanceof Change.ExtendPoolData)) {
       checkFreeSpace();
@@ -361,16 +361,16 @@ final class CephPlanBuilder extends PlanBuilder<CephStep, CephPlanBuilder> {
   /// Labels and names are stored in an image's own pool; only its data is in the data pool.
   private void checkFreeSpace() throws OutOfSpace {
     var actions =
-        steps().stream().map(CephStep::action).filter(it -> it != CephStep.Action.REMOVE).toList();
+        steps().stream().map(CephPlanStep::action).filter(it -> it != CephPlanStep.Action.REMOVE).toList();
     var written = new ArrayList<OsdMap.RadosPool>();
     if (!actions.isEmpty()) {
       shared.listings.forEach(it -> written.add(it.namespace().pool()));
     }
     if (!Set.of(
-            CephStep.Action.LABEL,
-            CephStep.Action.RENAME,
-            CephStep.Action.PROTECT,
-            CephStep.Action.RESTORE)
+            CephPlanStep.Action.LABEL,
+            CephPlanStep.Action.RENAME,
+            CephPlanStep.Action.PROTECT,
+            CephPlanStep.Action.RESTORE)
         .containsAll(actions)) {
       shared.touched.stream()
           .map(item -> item.image().dataPool())

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /// Plans one Ceph change. The same listing, change and plan id give the same steps, so a plan is
 /// validated by replanning before it is applied.
-record CephPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
+record CephPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   /// Returns the uuids that a change affects. The first determines its namespace.
   static List<String> subjects(Change change) {
     return switch (change) {
@@ -79,7 +79,7 @@ record CephPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     }
     builder.step(
         builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
-        CephStep.Action.ROLL_BACK,
+        CephPlanStep.Action.ROLL_BACK,
         volume,
         snapshot.key(),
         builder.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));

@@ -5,7 +5,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +81,7 @@ record CephSettings(
   }
 
   /// Volumes are inspected on the host that runs the Ceph tools.
-  VolumeInspector inspector(VolumeInspector here) throws StorageSystemException {
+  VolumeFileSystemInspector inspector(VolumeFileSystemInspector here) throws StorageSystemException {
     return client.isEmpty() && !sudo ? here : here.forHost(client.isEmpty() ? null : client, sudo);
   }
 

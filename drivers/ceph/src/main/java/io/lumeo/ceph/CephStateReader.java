@@ -42,28 +42,28 @@ final class CephStateReader {
   /// The error of `rados getomapval` for a missing key, which has no exit status of its own.
   private static final Pattern NO_KEY = Pattern.compile("(?m)^No such key: ");
 
-  /// Marks an absent value in [ImageAttributeCache].
+  /// Marks an absent value in [RbdImageAttributeCache].
   private static final long NONE = -1;
 
   private final CephClient client;
 
-  private final ImageAttributeCache trashedSizes;
+  private final RbdImageAttributeCache trashedSizes;
 
   /// In seconds since 1970.
-  private final ImageAttributeCache snapshotTimes;
+  private final RbdImageAttributeCache snapshotTimes;
 
   /// The data pool id of each image.
-  private final ImageAttributeCache dataPools;
+  private final RbdImageAttributeCache dataPools;
 
   /// The statistics from the last manager response.
   private volatile Map<Long, CephClusterStats.PoolSpace> lastSpaces = Map.of();
 
-  /// @param directory where [ImageAttributeCache] are kept
+  /// @param directory where [RbdImageAttributeCache] are kept
   CephStateReader(CephClient client, Path directory) {
     this.client = client;
-    this.trashedSizes = new ImageAttributeCache(directory.resolve("trashed-sizes"));
-    this.snapshotTimes = new ImageAttributeCache(directory.resolve("snapshot-times"));
-    this.dataPools = new ImageAttributeCache(directory.resolve("data-pools"));
+    this.trashedSizes = new RbdImageAttributeCache(directory.resolve("trashed-sizes"));
+    this.snapshotTimes = new RbdImageAttributeCache(directory.resolve("snapshot-times"));
+    this.dataPools = new RbdImageAttributeCache(directory.resolve("data-pools"));
   }
 
   OsdMap osdMap() throws StorageSystemException {
@@ -153,7 +153,7 @@ final class CephStateReader {
 
   /// Reads only the images of these paths, at a few processes each. Snapshot labels are read only
   /// for the named snapshots.
-  NamespaceListing read(OsdMap map, RbdNamespace namespace, List<String> paths)
+  RbdNamespaceListing read(OsdMap map, RbdNamespace namespace, List<String> paths)
       throws StorageSystemException {
     var images = new ArrayList<RbdImage>();
     var labels = new HashMap<String, RbdVolumeLabel>();
@@ -179,12 +179,12 @@ final class CephStateReader {
         }
       }
     }
-    return NamespaceListing.of(namespace, images, labels, List.of(), Set.of());
+    return RbdNamespaceListing.of(namespace, images, labels, List.of(), Set.of());
   }
 
   /// Rereads these items of a listing. For an item that `rbd` cannot find by name, only the label
   /// is reread.
-  NamespaceListing refresh(OsdMap map, NamespaceListing seen, List<RbdVolume> items)
+  RbdNamespaceListing refresh(OsdMap map, RbdNamespaceListing seen, List<RbdVolume> items)
       throws StorageSystemException {
     var namespace = seen.namespace();
     var paths = items.stream().filter(RbdVolume::isFoundByPath).map(RbdVolume::path).toList();
@@ -195,7 +195,7 @@ final class CephStateReader {
             new RbdVolume(namespace, item.image(), item.snapshot(), label(namespace, item.key())));
       }
     }
-    return new NamespaceListing(namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
+    return new RbdNamespaceListing(namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
   }
 
   private RbdVolumeLabel label(RbdNamespace namespace, String key) throws StorageSystemException {
@@ -213,9 +213,9 @@ final class CephStateReader {
   }
 
   /// Lists an entire namespace, which opens every image.
-  NamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageSystemException {
+  RbdNamespaceListing list(OsdMap map, RbdNamespace namespace) throws StorageSystemException {
     if (!client.settings().manages(namespace.pool())) {
-      return NamespaceListing.empty(namespace);
+      return RbdNamespaceListing.empty(namespace);
     }
     var images =
         withListingLimits(CephClient.jsonCommand(client.rbd("ls", "--long", namespace.spec())));
@@ -260,7 +260,7 @@ final class CephStateReader {
                 warnings.add(
                     "cannot read label %s in %s; its tags are lost"
                         .formatted(HumanFormat.sanitize(key), namespace.spec())));
-    return NamespaceListing.of(
+    return RbdNamespaceListing.of(
         namespace, withDataPools(map, namespace, all, warnings), parsed, warnings, unreadable);
   }
 
@@ -274,7 +274,7 @@ final class CephStateReader {
         dataPools.lookUp(
             namespace,
             images.stream().map(RbdImage::id).toList(),
-            ImageAttributeCache.MAX_QUERIES,
+            RbdImageAttributeCache.MAX_QUERIES,
             id -> {
               var name = infoById(namespace, id).at("data_pool").textOr("");
               // A pool that is newer than the map is not cached.
@@ -349,7 +349,7 @@ final class CephStateReader {
   }
 
   /// Returns the known creation times of snapshots taken by other tools, by key.
-  Map<String, Instant> snapshotTimes(NamespaceListing listing) throws StorageSystemException {
+  Map<String, Instant> snapshotTimes(RbdNamespaceListing listing) throws StorageSystemException {
     var images = new LinkedHashMap<String, RbdImage>();
     listing.all().stream()
         .filter(it -> it.isSnapshot() && it.label().createdAt() == null && it.isAddressable())
@@ -359,7 +359,7 @@ final class CephStateReader {
         .lookUp(
             listing.namespace(),
             images.keySet(),
-            ImageAttributeCache.MAX_QUERIES,
+            RbdImageAttributeCache.MAX_QUERIES,
             key -> snapshotTimes(listing.namespace(), Objects.requireNonNull(images.get(key))))
         .forEach((key, seconds) -> {
           if (seconds != NONE) {

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 ///
 /// Listing a namespace opens every image in it. A new plan, which was just revalidated, therefore
 /// relies on exit statuses and lists only after a failure. A resumed plan, or one whose
-/// [NamespaceLease] has expired, lists before every step.
-final class CephStepRunner implements PlanStepRunner<CephStep> {
+/// [RbdNamespaceLease] has expired, lists before every step.
+final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   /// A little longer than the limit in the step itself.
   private static final Duration GROUP_SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
 
@@ -37,15 +37,15 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   private final CephClient client;
   private final CephStateReader reader;
-  private final ImageLocationCache locations;
+  private final RbdImageLocationCache locations;
   private final OsdMap map;
-  private final ExecutablePlan<CephStep> draft;
-  private final List<NamespaceLease> leases;
+  private final ExecutablePlan<CephPlanStep> draft;
+  private final List<RbdNamespaceLease> leases;
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
 
   /// Keyed by namespace uuid.
-  private final Map<String, NamespaceListing> listings = new LinkedHashMap<>();
+  private final Map<String, RbdNamespaceListing> listings = new LinkedHashMap<>();
 
   private boolean isStale;
 
@@ -54,11 +54,11 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   CephStepRunner(
       CephClient client,
       CephStateReader reader,
-      ImageLocationCache locations,
+      RbdImageLocationCache locations,
       OsdMap map,
-      List<NamespaceListing> seen,
-      ExecutablePlan<CephStep> draft,
-      List<NamespaceLease> leases,
+      List<RbdNamespaceListing> seen,
+      ExecutablePlan<CephPlanStep> draft,
+      List<RbdNamespaceLease> leases,
       boolean isResumed) {
     this.client = client;
     this.reader = reader;
@@ -80,10 +80,10 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   /// Rereads a step's images until a read completes under fresh leases, since a [#refresh] may have
   /// outlasted them. No other Lumeo instance can then change them before the step starts.
-  private void refreshUnderLease(CephStep step) throws StorageSystemException {
+  private void refreshUnderLease(CephPlanStep step) throws StorageSystemException {
     var seen =
         step.targets().stream()
-            .map(CephStep.Target::namespace)
+            .map(CephPlanStep.Target::namespace)
             .distinct()
             .map(this::listing)
             .toList();
@@ -103,24 +103,24 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   /// Returns the existing items that a step creates or changes.
-  private List<RbdVolume> affectedItems(CephStep step) {
+  private List<RbdVolume> affectedItems(CephPlanStep step) {
     if (!step.key().isEmpty()) {
       return find(step).stream().toList();
     }
     var items = new ArrayList<RbdVolume>();
     step.targets().forEach(it -> listing(it.namespace()).byPath(it.path()).ifPresent(items::add));
-    if (step.action() == CephStep.Action.RENAME) {
+    if (step.action() == CephPlanStep.Action.RENAME) {
       published(step).ifPresent(items::add);
     }
     return items;
   }
 
   /// Returns the item with the step's new name, if this plan created it.
-  private Optional<RbdVolume> published(CephStep rename) {
+  private Optional<RbdVolume> published(CephPlanStep rename) {
     var uuids =
         draft.steps().stream()
             .filter(
-                it -> it.action() == CephStep.Action.LABEL && it.targets().equals(rename.targets()))
+                it -> it.action() == CephPlanStep.Action.LABEL && it.targets().equals(rename.targets()))
             .flatMap(it -> RbdVolumeLabel.fromJson(it.value()).map(RbdVolumeLabel::uuid).stream())
             .toList();
     return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
@@ -135,40 +135,40 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     return wasOld;
   }
 
-  private NamespaceListing listing(String namespace) {
+  private RbdNamespaceListing listing(String namespace) {
     return Objects.requireNonNull(listings.get(namespace));
   }
 
-  private NamespaceListing listing(CephStep step) {
+  private RbdNamespaceListing listing(CephPlanStep step) {
     return listing(step.namespace());
   }
 
   @Override
-  public boolean isRerunOnResume(CephStep step) {
-    return step.action() == CephStep.Action.ROLL_BACK
-        || step.action() == CephStep.Action.REPEATABLE;
+  public boolean isRerunOnResume(CephPlanStep step) {
+    return step.action() == CephPlanStep.Action.ROLL_BACK
+        || step.action() == CephPlanStep.Action.REPEATABLE;
   }
 
   @Override
-  public boolean isReversible(CephStep step) {
+  public boolean isReversible(CephPlanStep step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean mustComplete(CephStep step) {
-    return step.action() == CephStep.Action.ROLL_BACK
-        || step.action() == CephStep.Action.SHRINK
+  public boolean mustComplete(CephPlanStep step) {
+    return step.action() == CephPlanStep.Action.ROLL_BACK
+        || step.action() == CephPlanStep.Action.SHRINK
         || isPartiallyRemoved(step);
   }
 
   /// An image whose removal was interrupted cannot be opened, only removed again.
-  private boolean isPartiallyRemoved(CephStep step) {
-    return step.action() == CephStep.Action.REMOVE
+  private boolean isPartiallyRemoved(CephPlanStep step) {
+    return step.action() == CephPlanStep.Action.REMOVE
         && listing(step).unreadable().contains(step.path());
   }
 
   @Override
-  public boolean isDone(CephStep step) {
+  public boolean isDone(CephPlanStep step) {
     var item = find(step);
     return switch (step.action()) {
       case CREATE -> item.isPresent();
@@ -192,13 +192,13 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   @Override
-  public boolean hasVisibleEffect(CephStep step) {
-    return step.action() == CephStep.Action.GROUP_SNAPSHOT
+  public boolean hasVisibleEffect(CephPlanStep step) {
+    return step.action() == CephPlanStep.Action.GROUP_SNAPSHOT
         ? !affectedItems(step).isEmpty()
         : mustComplete(step) || isDone(step);
   }
 
-  private Optional<RbdVolume> find(CephStep step) {
+  private Optional<RbdVolume> find(CephPlanStep step) {
     return step.key().isEmpty()
         ? listing(step).byPath(step.path())
         : listing(step).byKey(step.key());
@@ -215,7 +215,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   /// Commands use names, which may now refer to another image. The image may also be held or in
   /// use.
   @Override
-  public Optional<String> blockingReason(CephStep step) throws StorageSystemException {
+  public Optional<String> blockingReason(CephPlanStep step) throws StorageSystemException {
     isStale |= renew();
     if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
@@ -224,7 +224,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     refreshUnderLease(step);
     var item =
         find(step)
-            .filter(it -> step.action() == CephStep.Action.LABEL || it.path().equals(step.path()));
+            .filter(it -> step.action() == CephPlanStep.Action.LABEL || it.path().equals(step.path()));
     if (item.isEmpty()) {
       return isPartiallyRemoved(step)
           ? Optional.empty()
@@ -233,7 +233,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     if (hasConflictingChange(step, item.get()) && !isSuperseded(step)) {
       return Optional.of("'%s' has changed since the plan was created".formatted(step.path()));
     }
-    if (step.action() == CephStep.Action.REMOVE && VolumeTags.isHeld(item.get().tags())) {
+    if (step.action() == CephPlanStep.Action.REMOVE && VolumeTags.isHeld(item.get().tags())) {
       return Optional.of("'%s' now has a hold".formatted(step.path()));
     }
     if (mustComplete(step) && !reader.watchers(item.get()).isEmpty()) {
@@ -243,7 +243,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   /// Whether another process changed state that the step overwrites or relies on.
-  private boolean hasConflictingChange(CephStep step, RbdVolume item) {
+  private boolean hasConflictingChange(CephPlanStep step, RbdVolume item) {
     return switch (step.action()) {
       case LABEL ->
           !List.of(step.value(), step.undo().getLast()).contains(Json.writeString(item.label()));
@@ -259,39 +259,39 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   /// The last step of a copy hides the receiving image. If that image is already receiving the next
   /// copy, the first must not be rolled back.
-  private boolean isSuperseded(CephStep step) {
-    return step.action() == CephStep.Action.LABEL
+  private boolean isSuperseded(CephPlanStep step) {
+    return step.action() == CephPlanStep.Action.LABEL
         && step.value().equals(Json.writeString(RbdVolumeLabel.forHiddenImage(null)))
         && find(step).filter(it -> hasConflictingChange(step, it)).isPresent();
   }
 
   @Override
-  public void run(CephStep step, ProgressMonitor progress)
+  public void run(CephPlanStep step, ProgressMonitor progress)
       throws StepFailedException, StorageSystemException {
     if (isSuperseded(step)) {
       return;
     }
-    if (isResumed && step.action() == CephStep.Action.ROLL_BACK) {
+    if (isResumed && step.action() == CephPlanStep.Action.ROLL_BACK) {
       takeSafetySnapshot(step);
     }
     var command = command(step, step.arguments());
-    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
+    if (step.action() == CephPlanStep.Action.GROUP_SNAPSHOT) {
       command = command.withTimeout(GROUP_SNAPSHOT_TIMEOUT).withInput(snapshots(step));
     }
     var result = client.run(command);
     if (!result.succeeded()) {
       throw new StepFailedException(client.toFailure(command, result));
     }
-    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
+    if (step.action() == CephPlanStep.Action.GROUP_SNAPSHOT) {
       verifyConsistent(step);
-    } else if (step.action() == CephStep.Action.REMOVE && !step.key().isEmpty()) {
+    } else if (step.action() == CephPlanStep.Action.REMOVE && !step.key().isEmpty()) {
       removeLabel(listing(step), step.key());
     }
   }
 
   /// Returns an option and a spec per snapshot. The `rbd-nbd` hook must not refreeze a frozen file
   /// system.
-  private String snapshots(CephStep step) {
+  private String snapshots(CephPlanStep step) {
     int frozen = Integer.parseInt(step.value());
     return IntStream.range(0, step.targets().size())
         .mapToObj(i ->
@@ -302,7 +302,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   /// The rollback may have completed after Lumeo exited, and the image may have been used since.
-  private void takeSafetySnapshot(CephStep step) throws StorageSystemException {
+  private void takeSafetySnapshot(CephPlanStep step) throws StorageSystemException {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).shortId();
     if (listing(step).byPath(path).isEmpty()) {
       client.expectSuccess(
@@ -313,7 +313,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
             .formatted(spec(step, path)));
   }
 
-  private void verifyConsistent(CephStep step) throws StepFailedException, StorageSystemException {
+  private void verifyConsistent(CephPlanStep step) throws StepFailedException, StorageSystemException {
     int last = step.targets().size() - 1;
     for (var target :
         step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
@@ -331,7 +331,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
   }
 
   /// Ids are never reused, so a leftover label is harmless. A full pool would block.
-  private void removeLabel(NamespaceListing listing, String key) throws StorageSystemException {
+  private void removeLabel(RbdNamespaceListing listing, String key) throws StorageSystemException {
     var namespace = listing.namespace();
     boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(RbdVolumeLabel.NONE)).isPresent();
@@ -344,10 +344,10 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
 
   /// Keeps created volumes that have since received a hold.
   @Override
-  public void rollBack(CephStep step) throws StorageSystemException {
+  public void rollBack(CephPlanStep step) throws StorageSystemException {
     refreshUnderLease(step);
     var free = affectedItems(step).stream().filter(it -> !VolumeTags.isHeld(it.tags())).toList();
-    if (step.action() == CephStep.Action.GROUP_SNAPSHOT) {
+    if (step.action() == CephPlanStep.Action.GROUP_SNAPSHOT) {
       for (var snapshot : free) {
         client.expectSuccess(
             HostCommand.of(
@@ -358,10 +358,10 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     }
   }
 
-  private HostCommand command(CephStep step, List<String> arguments) throws StorageSystemException {
+  private HostCommand command(CephPlanStep step, List<String> arguments) throws StorageSystemException {
     var line = new ArrayList<>(arguments);
-    if (line.contains(CephStep.NEW_KEY)) {
-      line.set(line.indexOf(CephStep.NEW_KEY), keyOfNew(step));
+    if (line.contains(CephPlanStep.NEW_KEY)) {
+      line.set(line.indexOf(CephPlanStep.NEW_KEY), keyOfNew(step));
     }
     return switch (step.action()) {
       case REMOVE, EXTEND, SHRINK, ROLL_BACK, REPEATABLE ->
@@ -370,7 +370,7 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
     };
   }
 
-  private String keyOfNew(CephStep step) throws StorageSystemException {
+  private String keyOfNew(CephPlanStep step) throws StorageSystemException {
     var names = step.path().split("@", 2);
     var id = client.queryJson(client.rbd("info", spec(step, names[0]))).at("id").text();
     if (names.length == 1) {
@@ -381,14 +381,14 @@ final class CephStepRunner implements PlanStepRunner<CephStep> {
         return id + "." + row.at("id").asLong();
       }
     }
-    throw NamespaceListing.notFound(step.path(), listing(step).namespace().spec());
+    throw RbdNamespaceListing.notFound(step.path(), listing(step).namespace().spec());
   }
 
-  private String spec(CephStep step, String path) {
+  private String spec(CephPlanStep step, String path) {
     return listing(step).namespace().spec(path);
   }
 
-  private String spec(CephStep.Target target) {
+  private String spec(CephPlanStep.Target target) {
     return listing(target.namespace()).namespace().spec(target.path());
   }
 

@@ -6,22 +6,22 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.time.Duration;
 
 /// Inspects a clone by exporting it with `qemu-nbd` on the client host. This does not depend on the
 /// kernel's RBD client or its feature support.
 ///
 /// @param host inspects the export on that host
-record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeInspector host)
-    implements VolumeInspector {
+record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeFileSystemInspector host)
+    implements VolumeFileSystemInspector {
   /// Ceph forgets a client that was killed after 30 seconds.
   private static final Duration WATCHER_TIMEOUT = Duration.ofSeconds(45);
 
-  InspectionReport inspectClone(
-      String inspection, RbdVolume clone, InspectionRequest request, ProgressMonitor progress)
+  SnapshotInspectionReport inspectClone(
+      String inspection, RbdVolume clone, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var socket = directory(inspection) + "/nbd";
     client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
@@ -60,8 +60,8 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeInspec
   }
 
   @Override
-  public InspectionReport inspect(
-      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(
+      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     return host.inspect(inspection, address, request, progress);
   }

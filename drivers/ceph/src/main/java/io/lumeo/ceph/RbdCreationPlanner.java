@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Plans the creation of images, snapshots, clones and replicated snapshots.
-record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
+record RbdCreationPlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   void createVolume(Change.CreateVolume change) throws StorageSystemException {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
@@ -53,7 +53,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
       String path,
       String name,
       RbdVolumeLabel label) {
-    CephStep.Target target() {
+    CephPlanStep.Target target() {
       return imageBuilder.target(path);
     }
   }
@@ -106,14 +106,14 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
   /// sequence. They are consistent if no image but the last is written meanwhile. Locally mounted
   /// images are frozen; the others are compared afterwards, and one that is in use comes last.
   private void addGroupSnapshotStep(List<PlannedSnapshot> all) throws StorageSystemException {
-    var frozen = new ArrayList<CephStep.Target>();
-    var others = new ArrayDeque<CephStep.Target>();
+    var frozen = new ArrayList<CephPlanStep.Target>();
+    var others = new ArrayDeque<CephPlanStep.Target>();
     var line = new ArrayList<String>();
     for (var planned : all) {
       var mountPoint = probe.mountPoint(planned.image());
       if (mountPoint.isPresent()) {
         frozen.add(planned.target());
-        line.addAll(ShellWrappers.whileFrozen(mountPoint.get()));
+        line.addAll(ShellWrapperScripts.whileFrozen(mountPoint.get()));
         builder.note("the file system at %s is frozen during the snapshots", mountPoint.get());
       } else if (probe.user(planned.image()).isPresent()) {
         others.addLast(planned.target());
@@ -128,8 +128,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     var targets = Stream.concat(frozen.stream(), others.stream()).toList();
     builder.step(
         "take %d snapshots at one point in time".formatted(all.size()),
-        new CephStep(
-            CephStep.Action.GROUP_SNAPSHOT,
+        new CephPlanStep(
+            CephPlanStep.Action.GROUP_SNAPSHOT,
             targets,
             "",
             Integer.toString(frozen.size()),
@@ -160,8 +160,8 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
       builder.publish(path, change.name(), label);
       builder.step(
           "permanently remove '%s'".formatted(bridge),
-          new CephStep(
-              CephStep.Action.REMOVE,
+          new CephPlanStep(
+              CephPlanStep.Action.REMOVE,
               List.of(builder.target(bridge)),
               "",
               "",
@@ -209,7 +209,7 @@ record RbdCreationPlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
 
     var image = builder.listing().imageOf(base);
     if (copied.isPresent()
-        && NamespaceListing.isHidden(image)
+        && RbdNamespaceListing.isHidden(image)
         && probe.imageMatchesSnapshot(base)) {
       builder.label(image, label);
     } else {

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Unsupported;
@@ -101,7 +101,7 @@ record RbdDiffCalculator(CephClient client) {
 
   /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
   /// data written both before and after it.
-  List<SnapshotSpace> spaces(NamespaceListing listing, RbdVolume image, ProgressMonitor progress)
+  List<ReclaimableSnapshotSpace> spaces(RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
       throws StorageSystemException {
     var line =
         new ArrayList<>(
@@ -109,7 +109,7 @@ record RbdDiffCalculator(CephClient client) {
                 .filter(it -> it.isSnapshot() && it.image().equals(image.image()))
                 .toList());
     line.add(image);
-    var spaces = new ArrayList<SnapshotSpace>();
+    var spaces = new ArrayList<ReclaimableSnapshotSpace>();
     List<VolumeRange> fresh = List.of();
     List<VolumeRange> held = List.of();
     RbdVolume before = null;
@@ -125,7 +125,7 @@ record RbdDiffCalculator(CephClient client) {
       var kept = VolumeRange.subtract(held, changed);
       if (before != null) {
         spaces.add(
-            new SnapshotSpace(
+            new ReclaimableSnapshotSpace(
                 before.uuid(),
                 VolumeRange.totalBytes(fresh)
                     - VolumeRange.totalBytes(VolumeRange.subtract(fresh, changed)),

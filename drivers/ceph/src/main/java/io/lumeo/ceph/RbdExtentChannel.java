@@ -25,7 +25,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
   private static final int IMPORT_BYTES = 32 << 20;
 
   private final CephClient client;
-  private final DiffStreamCache streams;
+  private final RbdDiffStreamCache streams;
   private final RbdVolume item;
   private final List<VolumeRange> parts;
   private final boolean writable;
@@ -39,7 +39,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
 
   RbdExtentChannel(
       CephClient client,
-      DiffStreamCache streams,
+      RbdDiffStreamCache streams,
       RbdVolume item,
       List<VolumeRange> parts,
       boolean writable)
@@ -186,7 +186,7 @@ final class RbdExtentChannel implements VolumeRangeChannel {
         at += length;
       }
     }
-    var line = new ArrayList<>(ShellWrappers.checksum());
+    var line = new ArrayList<>(ShellWrapperScripts.checksum());
     line.addAll(
         client.rados(
             info.at("data_pool").textOr(item.namespace().pool().name()), item.namespace().name()));

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Plans resizing and trimming of images, file system growth and pool quota increases.
-record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
+record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
   void extend(Change.ExtendVolume change) throws StorageSystemException {
     var volume = builder.requireWritable(change.volume());
     var title = builder.describeExtension(change, volume.sizeBytes());
@@ -18,7 +18,7 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     }
     builder.step(
         title.get(),
-        CephStep.Action.EXTEND,
+        CephPlanStep.Action.EXTEND,
         volume,
         change.sizeBytes(),
         builder
@@ -53,11 +53,11 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     }
     var line =
         new ArrayList<>(
-            ShellWrappers.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
+            ShellWrapperScripts.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growCommand);
     builder.step(
         "grow the file system of '%s'".formatted(volume.name()),
-        CephStep.Action.REPEATABLE,
+        CephPlanStep.Action.REPEATABLE,
         volume,
         "",
         line);
@@ -99,7 +99,7 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
   void shrink(RbdVolume image, long sizeBytes) throws StorageSystemException {
     builder.step(
         "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
-        CephStep.Action.SHRINK,
+        CephPlanStep.Action.SHRINK,
         image,
         sizeBytes,
         builder
@@ -130,8 +130,8 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     builder.step(
         "raise the quota of %s from %s to %s"
             .formatted(pool.name(), HumanFormat.bytes(pool.quotaBytes()), to),
-        new CephStep(
-            CephStep.Action.REPEATABLE,
+        new CephPlanStep(
+            CephPlanStep.Action.REPEATABLE,
             List.of(builder.target("")),
             "",
             "",
@@ -154,7 +154,7 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
     if (mountPoint.isPresent()) {
       builder.step(
           "trim the file system at %s".formatted(mountPoint.get()),
-          CephStep.Action.REPEATABLE,
+          CephPlanStep.Action.REPEATABLE,
           volume,
           "",
           List.of("fstrim", mountPoint.get()));
@@ -162,7 +162,7 @@ record RbdResizePlanner(CephPlanBuilder builder, ImageUsageProbe probe) {
       probe.checkNotInUse(volume);
       builder.step(
           "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
-          CephStep.Action.REPEATABLE,
+          CephPlanStep.Action.REPEATABLE,
           volume,
           "",
           builder.client().rbd("sparsify", "--no-progress", volume.spec()));

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
@@ -165,20 +165,20 @@ abstract class CephDriverContract {
   void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageSystemException {
     var map = OsdMap.parse(ceph.other().queryJson(ceph.other().ceph("osd", "dump")));
     var namespace = map.defaultNamespace(map.pool("rbd").orElseThrow());
-    var here = new NamespaceLease.LeaseHolder("here", Duration.ZERO);
-    var there = new NamespaceLease.LeaseHolder("there", Duration.ZERO);
+    var here = new RbdNamespaceLease.LeaseHolder("here", Duration.ZERO);
+    var there = new RbdNamespaceLease.LeaseHolder("there", Duration.ZERO);
     var clock = InstantSource.system();
     var _ =
-        NamespaceLease.acquire(
+        RbdNamespaceLease.acquire(
             ceph.other(), namespace, here, clock); // of a process that is then killed
 
-    try (var _ = NamespaceLease.acquire(ceph.other(), namespace, here, clock)) {
-      assertThatThrownBy(() -> NamespaceLease.acquire(ceph.other(), namespace, there, clock))
+    try (var _ = RbdNamespaceLease.acquire(ceph.other(), namespace, here, clock)) {
+      assertThatThrownBy(() -> RbdNamespaceLease.acquire(ceph.other(), namespace, there, clock))
           .isInstanceOf(StorageSystemException.Busy.class)
           .hasMessageContaining("another host");
     }
 
-    NamespaceLease.acquire(ceph.other(), namespace, there, clock).close();
+    RbdNamespaceLease.acquire(ceph.other(), namespace, there, clock).close();
   }
 
   @Test
@@ -192,21 +192,21 @@ abstract class CephDriverContract {
 
     assertThat(ceph.system().snapshotSpace(pool))
         .contains(
-            new SnapshotSpace(first, 4 * MIB, 4 * MIB), new SnapshotSpace(second, 0, 4 * MIB));
+            new ReclaimableSnapshotSpace(first, 4 * MIB, 4 * MIB), new ReclaimableSnapshotSpace(second, 0, 4 * MIB));
     assertThat(ceph.system().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
         .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
   }
 
   // --- copies
 
-  private CopyResult copy(String snapshot, String to, String name, ProgressMonitor progress)
+  private SnapshotCopyResult copy(String snapshot, String to, String name, ProgressMonitor progress)
       throws StorageSystemException {
     var copier =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
     return copier.copy(new SnapshotCopyRequest(snapshot, to, name, tags(), "copy"), progress);
   }
 
-  private CopyResult expectCopied(String snapshot, String to, String name)
+  private SnapshotCopyResult expectCopied(String snapshot, String to, String name)
       throws StorageSystemException {
     var copied = copy(snapshot, to, name, ProgressMonitor.none());
     assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))

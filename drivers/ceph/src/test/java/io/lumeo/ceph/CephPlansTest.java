@@ -24,8 +24,8 @@ import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.Unreachable;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeTags;
@@ -288,7 +288,7 @@ class CephPlansTest {
     writeAfterEachSnapshot("rbd/db");
 
     assertThat(ceph.system().plan(change).steps().getFirst().arguments())
-        .containsSequence(ShellWrappers.whileFrozen("/mnt/local"));
+        .containsSequence(ShellWrapperScripts.whileFrozen("/mnt/local"));
     assertThat(ceph.apply(change).result()).isEqualTo(PlanOutcome.Result.DONE);
     assertThat(host.ran)
         .filteredOn(it -> it.arguments().contains("frozen"))
@@ -576,7 +576,7 @@ class CephPlansTest {
   void anExportSurvivesDeltaEviction() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
-    host.populate("rbd", DiffStreamCache.MAX_DELTAS + 1);
+    host.populate("rbd", RbdDiffStreamCache.MAX_DELTAS + 1);
     var others =
         ceph.system().basicInventory().volumes().stream()
             .filter(it -> it.name().endsWith("-daily"))
@@ -632,9 +632,9 @@ class CephPlansTest {
             () -> now,
             (_, address, _, _) -> {
               addresses.add(address);
-              return new InspectionReport(List.of(), List.of());
+              return new SnapshotInspectionReport(List.of(), List.of());
             });
-    var request = new InspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
+    var request = new SnapshotInspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
     system.inspect(request, ProgressMonitor.none());
     assertThat(addresses).singleElement().asString().startsWith("nbd+unix:");
 

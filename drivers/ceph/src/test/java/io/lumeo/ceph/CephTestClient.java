@@ -9,7 +9,7 @@ import io.lumeo.problem.Problem;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.health.RemedyAdvisor;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -37,7 +37,7 @@ record CephTestClient(StorageSystem system, CephClient other) {
       CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
       throws StorageSystemException {
     return new CephTestClient(
-        CephDriver.openOnHost(host, "ceph", options, state, clock, VolumeInspector.NONE),
+        CephDriver.openOnHost(host, "ceph", options, state, clock, VolumeFileSystemInspector.NONE),
         new CephClient(host, CephSettings.of("ceph", options)));
   }
 

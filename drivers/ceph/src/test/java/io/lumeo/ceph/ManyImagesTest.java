@@ -124,7 +124,7 @@ class ManyImagesTest {
   @Test
   void perImageQueriesAreCachedAndLimited() throws StorageSystemException {
     host.addPool("ec").isErasureCoded = true;
-    host.populate("rbd", ImageAttributeCache.MAX_QUERIES + 1);
+    host.populate("rbd", RbdImageAttributeCache.MAX_QUERIES + 1);
     assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
         .asString()

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.StalePlan;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.nio.file.Files;
@@ -138,10 +138,10 @@ class TwoHostsTest {
   private CephTestClient cloneOfHere() {
     var machine = new MachineIdentity("twin", "boot");
     return new CephTestClient(
-        new CephSystem(
+        new CephStorageSystem(
             "ceph",
             here.other(),
-            VolumeInspector.NONE,
+            VolumeFileSystemInspector.NONE,
             directory.resolve("here"),
             machine,
             () -> now),

@@ -30,8 +30,8 @@ class DeviceFaultsTest {
   private final Map<String, String> answers = new HashMap<>(Map.of("lsblk", "{}"));
   private String deviceBytes = MAIN_DEVICE_BYTES;
   private String warnings = "";
-  private final LvmSystem system =
-      new LvmSystem(
+  private final LvmStorageSystem system =
+      new LvmStorageSystem(
           "host",
           ScriptedCommandRunner.answering(this::answer),
           Path.of("/nowhere"),

@@ -8,7 +8,7 @@ import io.lumeo.lvm.SimulatedHost.LogicalVolume;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -33,12 +33,12 @@ class EncryptionTest {
 
   @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
-  private LvmSystem system;
+  private LvmStorageSystem system;
 
   @BeforeEach
   void open() {
     system =
-        new LvmSystem(
+        new LvmStorageSystem(
             "host",
             host,
             directory,
@@ -208,8 +208,8 @@ class EncryptionTest {
     return snapshot;
   }
 
-  private static InspectionRequest request(LogicalVolume snapshot) {
-    return new InspectionRequest(snapshot.uuid, true, List.of(), Map.of(), List.of(), null);
+  private static SnapshotInspectionRequest request(LogicalVolume snapshot) {
+    return new SnapshotInspectionRequest(snapshot.uuid, true, List.of(), Map.of(), List.of(), null);
   }
 
   @Test

@@ -1,8 +1,8 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
-import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
-import static io.lumeo.storage.content.InspectionReport.Verdict.PASSED;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -14,10 +14,10 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionReport.Verdict;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.UnfinishedPlan;
@@ -49,8 +49,8 @@ class InspectionTest {
   private final SimulatedHost host = new SimulatedHost();
   private final FakeFileHost inside = new FakeFileHost(host);
 
-  private LvmSystem system() {
-    return new LvmSystem(
+  private LvmStorageSystem system() {
+    return new LvmStorageSystem(
         "host",
         inside,
         directory,
@@ -59,8 +59,8 @@ class InspectionTest {
         new Random(3));
   }
 
-  private static InspectionRequest request(String snapshot, @Nullable Path copyTo) {
-    return new InspectionRequest(
+  private static SnapshotInspectionRequest request(String snapshot, @Nullable Path copyTo) {
+    return new SnapshotInspectionRequest(
         snapshot,
         true,
         List.of("etc/there", "/etc/missing", "a/../b", "leads/out"),
@@ -102,7 +102,7 @@ class InspectionTest {
     Stream.of("absolute", "device", "loop", "out", "rotten", "up/other")
         .forEach(name -> checksums.put("leads/" + name, "ab12"));
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             thinSnapshot("ext4").uuid,
             false,
             List.of(),
@@ -138,7 +138,7 @@ class InspectionTest {
     inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));
     var target = Files.createFile(directory.resolve("download"));
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
     var found = system().inspect(request, ProgressMonitor.none());
     assertThat(found.checks()).extracting(CheckOutcome::detail).containsExactly(problem);
@@ -177,13 +177,13 @@ class InspectionTest {
   }
 
   /// Inspects a disk with partitions of these types; the first is the EFI partition.
-  private InspectionReport inspectDisk(String... types) throws StorageSystemException {
+  private SnapshotInspectionReport inspectDisk(String... types) throws StorageSystemException {
     var snapshot = thinSnapshot("ext4");
     inside.partitions = List.of(types);
     var files = List.of("/etc/there", "2:/etc/other");
     return system()
         .inspect(
-            new InspectionRequest(
+            new SnapshotInspectionRequest(
                 snapshot.uuid, true, List.of("/missing"), Map.of(), files, directory),
             ProgressMonitor.none());
   }
@@ -202,7 +202,7 @@ class InspectionTest {
       Verdict verdict, String type, String command, int exit, String output)
       throws StorageSystemException {
     var request =
-        new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
     assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
   }
@@ -216,7 +216,7 @@ class InspectionTest {
   void aMountFailureIsDamageUnlessTheCheckerPasses(Verdict verdict, int exit, String output)
       throws StorageSystemException {
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             thinSnapshot("ext4").uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(
         "mount -t ext4",
@@ -245,7 +245,7 @@ class InspectionTest {
     var found =
         system()
             .inspect(
-                new InspectionRequest(
+                new SnapshotInspectionRequest(
                     thinSnapshot("xfs").uuid,
                     true,
                     List.of("etc/there"),
@@ -270,7 +270,7 @@ class InspectionTest {
     var found =
         system()
             .inspect(
-                new InspectionRequest(
+                new SnapshotInspectionRequest(
                     snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null),
                 ProgressMonitor.none());
     assertThat(found.passed()).isTrue();
@@ -345,7 +345,7 @@ class InspectionTest {
           inside.whenItRuns("dmsetup", () -> inspected().open = false);
         });
     var request =
-        new InspectionRequest(snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
     assertThat(system().inspect(request, ProgressMonitor.none()).passed()).isTrue();
     nothingIsLeft();
   }

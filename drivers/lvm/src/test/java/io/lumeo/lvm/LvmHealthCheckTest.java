@@ -6,7 +6,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.health.DeviceFaultDetector;
-import io.lumeo.lvm.health.HealthCheckContext;
+import io.lumeo.lvm.health.LvmHealthCheckContext;
 import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.lvm.plan.CowStoreSizer;
@@ -46,7 +46,7 @@ class LvmHealthCheckTest {
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var state = checkup.state();
     var host =
-        HealthCheckContext.of(
+        LvmHealthCheckContext.of(
             new RemedyAdvisor(LvmInventoryMapper.of("host", state), _ -> null, List.of()), state);
     var inventory = host.inventory();
     assertThat(state.settings().snapshots().isEnabled()).isFalse();
@@ -144,7 +144,7 @@ class LvmHealthCheckTest {
 
   private static LvmHealthCheck checkup(CommandRunner commands) throws StorageSystemException {
     var nowhere = Path.of("/nowhere");
-    return new LvmSystem(
+    return new LvmStorageSystem(
             "host",
             commands,
             nowhere,
@@ -154,7 +154,7 @@ class LvmHealthCheckTest {
         .readHealthCheck();
   }
 
-  private static LogicalVolumeRow row(HealthCheckContext host, String name) {
+  private static LogicalVolumeRow row(LvmHealthCheckContext host, String name) {
     return host.row(host.inventory().volume(name).orElseThrow().uuid());
   }
 }

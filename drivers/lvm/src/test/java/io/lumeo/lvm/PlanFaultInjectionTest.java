@@ -6,7 +6,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost.InjectedFault;
 import io.lumeo.lvm.SimulatedHost.SimulatedCrash;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
@@ -85,8 +85,8 @@ class PlanFaultInjectionTest {
     return all.get(random.nextInt(all.size()));
   }
 
-  private LvmSystem system(SimulatedHost host, long seed) {
-    return new LvmSystem(
+  private LvmStorageSystem system(SimulatedHost host, long seed) {
+    return new LvmStorageSystem(
         "host",
         host,
         directory,
@@ -204,11 +204,11 @@ class PlanFaultInjectionTest {
     return unjournaled;
   }
 
-  private PlanJournal<LvmStep> journal() {
-    return new PlanJournal<>(directory.resolve("plans/host"), LvmStep.class);
+  private PlanJournal<LvmPlanStep> journal() {
+    return new PlanJournal<>(directory.resolve("plans/host"), LvmPlanStep.class);
   }
 
-  private static boolean speaksOf(PlanJournalEntry<LvmStep> entry, List<String> arguments) {
+  private static boolean speaksOf(PlanJournalEntry<LvmPlanStep> entry, List<String> arguments) {
     for (int i = 0; i < entry.states().size(); i++) {
       var step = entry.draft().steps().get(i);
       boolean running =
@@ -235,7 +235,7 @@ class PlanFaultInjectionTest {
         && String.valueOf(fields.get("ending")).matches("(DONE|DELAYED): .*");
   }
 
-  private static boolean apply(LvmSystem system, Plan plan) {
+  private static boolean apply(LvmStorageSystem system, Plan plan) {
     try {
       return system.apply(plan, ProgressMonitor.none()).result() != Result.UNDONE;
     } catch (StorageSystemException | SimulatedCrash e) {
@@ -244,7 +244,7 @@ class PlanFaultInjectionTest {
     }
   }
 
-  private static void endAll(LvmSystem system, Random random) {
+  private static void endAll(LvmStorageSystem system, Random random) {
     try {
       for (var unfinished : system.unfinishedPlans()) {
         end(system, unfinished, random.nextBoolean());
@@ -255,7 +255,7 @@ class PlanFaultInjectionTest {
   }
 
   /// Rolls the plan back if requested and possible; otherwise finishes it.
-  private static void end(LvmSystem system, UnfinishedPlan unfinished, boolean back)
+  private static void end(LvmStorageSystem system, UnfinishedPlan unfinished, boolean back)
       throws StorageSystemException {
     if (back) {
       try {

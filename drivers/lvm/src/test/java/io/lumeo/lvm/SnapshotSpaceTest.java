@@ -8,7 +8,7 @@ import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.PoolLockManager;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ class SnapshotSpaceTest {
 
   private final SimulatedHost host = new SimulatedHost();
   private final List<String> asked = new ArrayList<>();
-  private LvmSystem lvm;
+  private LvmStorageSystem lvm;
   private String failing = "";
   private boolean held;
 
@@ -51,7 +51,7 @@ class SnapshotSpaceTest {
     host.thin("home", "pool", 100);
     host.thin("home-snap", "pool", 100).of("home");
     lvm =
-        new LvmSystem(
+        new LvmStorageSystem(
             "here",
             new FakeThinTools(),
             directory,
@@ -112,7 +112,7 @@ class SnapshotSpaceTest {
   @Test
   void countsExclusiveAndSupersededBlocks() throws StorageSystemException {
     assertThat(lvm.snapshotSpace(uuid("pool")))
-        .containsExactly(new SnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
+        .containsExactly(new ReclaimableSnapshotSpace(uuid("home-snap"), 1310720, 50 * 65536));
     assertThat(asked.getFirst()).isEqualTo("dmsetup message vg-pool-tpool 0 reserve_metadata_snap");
     assertThat(asked.get(1)).endsWith("/dev/mapper/vg-pool_tmeta");
     assertThat(asked.getLast()).isEqualTo("dmsetup message vg-pool-tpool 0 release_metadata_snap");
@@ -137,7 +137,7 @@ class SnapshotSpaceTest {
     failing = "thin_delta";
     assertThat(lvm.snapshotSpace(pool))
         .as("what is its alone is the least that it gives back")
-        .containsExactly(new SnapshotSpace(uuid("home-snap"), 1310720, 1310720));
+        .containsExactly(new ReclaimableSnapshotSpace(uuid("home-snap"), 1310720, 1310720));
     assertThat(held).isFalse();
   }
 

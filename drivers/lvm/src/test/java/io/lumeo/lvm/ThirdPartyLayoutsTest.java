@@ -36,13 +36,13 @@ class ThirdPartyLayoutsTest {
 
   private final SimulatedHost host = new SimulatedHost();
   private final SimulatedHost.LogicalVolume pool = host.pool("pool", 100);
-  private LvmSystem system;
+  private LvmStorageSystem system;
 
   @BeforeEach
   void open() {
     var clock = InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z"));
     system =
-        new LvmSystem("host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
+        new LvmStorageSystem("host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
   }
 
   @ParameterizedTest

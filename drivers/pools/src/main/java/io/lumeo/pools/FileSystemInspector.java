@@ -3,9 +3,9 @@ package io.lumeo.pools;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
 
 /// Inspects the file systems on a volume that this process has open.
@@ -14,7 +14,7 @@ public interface FileSystemInspector {
   /// Refuses every inspection.
   FileSystemInspector NONE =
       (inspection, _, request, progress) ->
-          VolumeInspector.NONE.inspect(inspection, "", request, progress);
+          VolumeFileSystemInspector.NONE.inspect(inspection, "", request, progress);
 
   /// Inspects one volume.
   ///
@@ -22,8 +22,8 @@ public interface FileSystemInspector {
   /// @param device the volume; only read, and closed by the caller
   /// @throws StorageSystemException if the inspection is unsupported or fails
   /// @throws IOException if the device cannot be accessed
-  InspectionReport inspect(
-      String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
+  SnapshotInspectionReport inspect(
+      String inspection, BlockDevice device, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException, IOException;
 
   /// Removes what an interrupted inspection has left on the host.

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
@@ -38,10 +38,10 @@ public class PoolHandle implements Closeable {
   private static final int MAX_PARTS = 4096;
 
   private final ThinVolumeManager volumes;
-  private final ExportController exportController;
+  private final NbdExportController exportController;
 
   /// Takes ownership of the pool and closes it with this handle.
-  public PoolHandle(ThinVolumeManager volumes, ExportController exportController) {
+  public PoolHandle(ThinVolumeManager volumes, NbdExportController exportController) {
     this.volumes = volumes;
     this.exportController = exportController;
   }
@@ -51,9 +51,9 @@ public class PoolHandle implements Closeable {
   /// @throws IOException if the pool is missing, in use or damaged
   public static PoolHandle open(PoolFiles files) throws IOException {
     try {
-      return new PoolHandle(ThinVolumeManager.open(files, null), ExportController.NONE);
+      return new PoolHandle(ThinVolumeManager.open(files, null), NbdExportController.NONE);
     } catch (StorageException.ReadOnly _) {
-      return new PoolHandle(ThinVolumeManager.openReadOnly(files), ExportController.NONE);
+      return new PoolHandle(ThinVolumeManager.openReadOnly(files), NbdExportController.NONE);
     }
   }
 
@@ -77,10 +77,10 @@ public class PoolHandle implements Closeable {
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
   ///
   /// @throws IOException if the pool cannot be read
-  public static ExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
+  public static NbdExportNameResolver exportNames(ThinVolumeManager volumes) throws IOException {
     var index = new PoolState.VolumeIndex(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
-            new PoolHandle(volumes, ExportController.NONE).summary(),
+            new PoolHandle(volumes, NbdExportController.NONE).summary(),
             index,
             List.of(),
             Instant.EPOCH)
@@ -90,19 +90,19 @@ public class PoolHandle implements Closeable {
   /// Returns the NBD exports; empty if no server is running.
   ///
   /// @throws IOException if they cannot be listed
-  public List<ExportView> exports() throws IOException {
+  public List<NbdExportView> exports() throws IOException {
     return exportController.exports();
   }
 
   /// Finds an export by any name that an NBD client can use, such as `VOLUME@SNAPSHOT`.
   ///
   /// @throws IOException if the name is ambiguous or the pool cannot be read
-  public Optional<ExportView> export(String name) throws IOException {
+  public Optional<NbdExportView> export(String name) throws IOException {
     var found = exportNames(volumes()).find(name);
     return found.isEmpty() ? Optional.empty() : export(volumes().get(found.get().storedName()));
   }
 
-  Optional<ExportView> export(ThinVolume volume) throws IOException {
+  Optional<NbdExportView> export(ThinVolume volume) throws IOException {
     return exportController.export(volume);
   }
 
@@ -177,15 +177,15 @@ public class PoolHandle implements Closeable {
   /// Returns the allocation map of the data device in at most `parts` regions.
   ///
   /// @throws StorageException.InvalidArgument unless `parts` is 1 to 4096
-  public AllocationView allocation(int parts) throws IOException {
+  public PoolAllocationView allocation(int parts) throws IOException {
     if (parts < 1 || parts > MAX_PARTS) {
       throw new StorageException.InvalidArgument(
           "invalid number of parts %d: must be between 1 and %d".formatted(parts, MAX_PARTS));
     }
     var status = volumes.status();
-    return new AllocationView(
+    return new PoolAllocationView(
         Math.ceilDiv(status.dataTotalBlocks(), parts) * status.dataBlockBytes(),
-        volumes.usedBytes(parts).stream().map(AllocationPart::new).toList());
+        volumes.usedBytes(parts).stream().map(AllocationMapRegion::new).toList());
   }
 
   /// Runs one action, resolving its UUIDs in `state`.

@@ -12,7 +12,7 @@ import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.DiscardMode;
@@ -63,7 +63,7 @@ final class PoolInventoryMapper {
   private final HealthStatus health;
 
   /// Built for the first address.
-  private @Nullable ExportNameResolver exportNames;
+  private @Nullable NbdExportNameResolver exportNames;
 
   private PoolInventoryMapper(PoolState state) {
     this.state = state;

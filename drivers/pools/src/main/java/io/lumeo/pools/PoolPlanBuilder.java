@@ -6,7 +6,7 @@ import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.util.List;
@@ -53,7 +53,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
   }
 
   @Override
-  protected void update(VolumeUpdate update) {
+  protected void update(VolumeNameAndTagUpdate update) {
     var volume = state.get(update.uuid());
     requireVolume(volume).relabel(update.title(), volume, update.storedName(), update.tags());
   }

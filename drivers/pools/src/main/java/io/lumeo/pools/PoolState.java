@@ -1,11 +1,11 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.Instant;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 record PoolState(
     PoolSummary pool,
     VolumeIndex index,
-    List<ExportView> exports,
+    List<NbdExportView> exports,
     Map<String, List<String>> clients,
     Instant takenAt) {
   /// How often a concurrently changing pool is read again.
@@ -38,7 +38,7 @@ record PoolState(
   static final class VolumeIndex {
     private final List<ThinVolume> volumes;
     private final Map<String, ThinDeviceDetails> details;
-    private final Map<ThinId, String> uuids = new HashMap<>();
+    private final Map<ThinDeviceId, String> uuids = new HashMap<>();
     private final Map<String, ThinVolume> byUuid = new HashMap<>();
     private final Map<String, ThinVolume> byName = new HashMap<>();
 
@@ -58,7 +58,7 @@ record PoolState(
     }
   }
 
-  PoolState(PoolSummary pool, VolumeIndex index, List<ExportView> exports, Instant takenAt) {
+  PoolState(PoolSummary pool, VolumeIndex index, List<NbdExportView> exports, Instant takenAt) {
     this(pool, index, exports, new HashMap<>(), takenAt);
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
@@ -87,7 +87,7 @@ record PoolState(
   }
 
   /// Addresses are derived from an export, but a pool that has only snapshots lists none.
-  private static List<ExportView> readExports(PoolHandle open, VolumeIndex index)
+  private static List<NbdExportView> readExports(PoolHandle open, VolumeIndex index)
       throws IOException {
     var exports = open.exports();
     for (var volumes = index.volumes.iterator(); exports.isEmpty() && volumes.hasNext(); ) {
@@ -158,8 +158,8 @@ record PoolState(
         uuid(volume), volume.name(), volume.isSnapshot(), origin(volume), volume.tags());
   }
 
-  ExportNameResolver exportNames() {
-    return new ExportNameResolver(volumes().stream().map(this::ref).toList());
+  NbdExportNameResolver exportNames() {
+    return new NbdExportNameResolver(volumes().stream().map(this::ref).toList());
   }
 
   String uuid(ThinVolume volume) {

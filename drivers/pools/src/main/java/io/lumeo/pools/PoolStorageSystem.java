@@ -8,15 +8,15 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoExceptionMapper;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -151,7 +151,7 @@ public final class PoolStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return withPool(service -> {
       var state = readState(service);
       PoolChangeValidator.requirePool(state, pool);
@@ -159,7 +159,7 @@ public final class PoolStorageSystem implements StorageSystem {
       return computeExclusiveBytes(service, state, snapshots, ProgressMonitor.none())
           .entrySet()
           .stream()
-          .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
+          .map(one -> new ReclaimableSnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
           .toList();
     });
   }
@@ -497,7 +497,7 @@ public final class PoolStorageSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     return inspections().inspect(request, progress);
   }

@@ -58,7 +58,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   }
 
   final ThinVolumeManager volumes;
-  final List<ExportView> exports = new ArrayList<>();
+  final List<NbdExportView> exports = new ArrayList<>();
   private final Path directory;
   private Fault fault = Fault.FAILS;
   private int injectFaultAt = -1;
@@ -233,7 +233,7 @@ final class FaultInjectingPool implements PoolConnector, AutoCloseable {
   /// Lets a client have the volume open.
   void connectClient(String name) {
     exports.add(
-        new ExportView(
+        new NbdExportView(
             name, null, null, MIB, false, 1, List.of("127.0.0.1:4711"), IoCountersView.NONE));
   }
 

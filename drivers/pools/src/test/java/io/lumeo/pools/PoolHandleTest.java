@@ -39,7 +39,7 @@ class PoolHandleTest {
   void make() throws IOException {
     var format = new ThinVolumeManager.FormatOptions(BLOCK, 16 * MIB, 2 * MIB, PoolOptions.DEFAULT);
     volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
-    pool = new PoolHandle(volumes, ExportController.NONE);
+    pool = new PoolHandle(volumes, NbdExportController.NONE);
     volumes.createVolume("v", MIB, Set.of(), null, null);
   }
 
@@ -90,8 +90,8 @@ class PoolHandleTest {
     assertThat(map.parts()).hasSize(128);
     assertThat(map.parts().subList(0, 3))
         .containsExactly(
-            new AllocationPart(2 * BLOCK), new AllocationPart(BLOCK), new AllocationPart(0));
-    assertThat(pool.allocation(1).parts()).containsExactly(new AllocationPart(3 * BLOCK));
+            new AllocationMapRegion(2 * BLOCK), new AllocationMapRegion(BLOCK), new AllocationMapRegion(0));
+    assertThat(pool.allocation(1).parts()).containsExactly(new AllocationMapRegion(3 * BLOCK));
     assertThatThrownBy(() -> pool.allocation(0)).hasMessageContaining("between 1 and 4096");
   }
 

@@ -13,9 +13,9 @@ import io.lumeo.storage.StorageSystemException.CommandFailed;
 import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome.Result;
@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the inspection of a snapshot through a temporary clone.
 class PoolInspectionTest {
-  private static final InspectionReport CLEAN =
-      new InspectionReport(List.of(new CheckOutcome("look", true, "")), List.of());
+  private static final SnapshotInspectionReport CLEAN =
+      new SnapshotInspectionReport(List.of(new CheckOutcome("look", true, "")), List.of());
 
   @TempDir Path directory;
 
@@ -43,7 +43,7 @@ class PoolInspectionTest {
   private FaultInjectingPool pool;
   private PoolStorageSystem system;
   private int seed = 10; // no two processes name their plans alike
-  private InspectionRequest request;
+  private SnapshotInspectionRequest request;
 
   /// A host that reads the first byte of what it is shown.
   private final class FakeHost implements FileSystemInspector {
@@ -52,8 +52,8 @@ class PoolInspectionTest {
     private boolean fails;
 
     @Override
-    public InspectionReport inspect(
-        String inspection, BlockDevice device, InspectionRequest wanted, ProgressMonitor progress)
+    public SnapshotInspectionReport inspect(
+        String inspection, BlockDevice device, SnapshotInspectionRequest wanted, ProgressMonitor progress)
         throws StorageSystemException, IOException {
       assertThat(another().unfinishedPlans()).as("others see that somebody is at it").isEmpty();
       if (fails) {
@@ -80,7 +80,7 @@ class PoolInspectionTest {
     pool.createUnmanaged("v");
     pool.write("v", 5);
     request =
-        new InspectionRequest(pool.snapshot("v", "s"), true, List.of(), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(pool.snapshot("v", "s"), true, List.of(), Map.of(), List.of(), null);
     pool.write("v", 6);
   }
 
@@ -139,7 +139,7 @@ class PoolInspectionTest {
 
   @Test
   void aSnapshotThatIsGoneIsNotFound() {
-    var gone = new InspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
+    var gone = new SnapshotInspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
     assertThatThrownBy(() -> system.inspect(gone, ProgressMonitor.none()))
         .isInstanceOf(NotFound.class);
   }

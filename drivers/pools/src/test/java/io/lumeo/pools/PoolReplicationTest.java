@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.storage.StorageSystemException;
@@ -68,7 +68,7 @@ class PoolReplicationTest {
     public PoolHandle connect() throws IOException {
       var files = PoolFiles.in(directory);
       return readOnly
-          ? new PoolHandle(ThinVolumeManager.openReadOnly(files), ExportController.NONE)
+          ? new PoolHandle(ThinVolumeManager.openReadOnly(files), NbdExportController.NONE)
           : PoolHandle.open(files);
     }
 
@@ -130,7 +130,7 @@ class PoolReplicationTest {
     here.apply(new Change.CreateVolume(here.pool(), "v", 12 * MIB, new TreeSet<>()));
   }
 
-  private CopyResult copy(Volume snapshot, ProgressMonitor progress) throws StorageSystemException {
+  private SnapshotCopyResult copy(Volume snapshot, ProgressMonitor progress) throws StorageSystemException {
     return new SnapshotCopier(
             here.system,
             there.system,

@@ -2,7 +2,7 @@ package io.lumeo.pools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import java.nio.file.Path;
 import java.util.AbstractList;
@@ -42,8 +42,8 @@ class PoolStateTest {
   void accessesPerVolumeDoNotDependOnVolumeCount(@TempDir Path directory) throws Exception {
     var volumes = new AccessCountingList<ThinVolume>(PoolStateTest::snapshot);
     var exports =
-        new AccessCountingList<ExportView>(i ->
-            new ExportView(
+        new AccessCountingList<NbdExportView>(i ->
+            new NbdExportView(
                 "v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i), IoCountersView.NONE));
     try (var example = new FaultInjectingPool(directory)) {
       var state =
@@ -66,7 +66,7 @@ class PoolStateTest {
   private static ThinVolume snapshot(int i) {
     return new ThinVolume(
         "v" + i,
-        new ThinId(i),
+        new ThinDeviceId(i),
         512,
         ThinVolume.Kind.SNAPSHOT,
         "v" + (i - 1),
@@ -79,16 +79,16 @@ class PoolStateTest {
   @Test
   void anUnlistedExportGivesTheAddress(@TempDir Path directory) throws Exception {
     var unlisted =
-        new ExportController() {
+        new NbdExportController() {
           @Override
-          public List<ExportView> exports() {
+          public List<NbdExportView> exports() {
             return List.of();
           }
 
           @Override
-          public Optional<ExportView> export(ThinVolume volume) {
+          public Optional<NbdExportView> export(ThinVolume volume) {
             return Optional.of(
-                new ExportView(
+                new NbdExportView(
                     volume.name(),
                     null,
                     "nbd://h/v",

@@ -149,7 +149,7 @@ class PoolStorageSystemTest {
     pool.createUnmanaged("v");
     assertThat(pool.volume("v").open()).isFalse();
     pool.exports.add(
-        new ExportView("v", null, null, MIB, false, 1, List.of(), IoCountersView.NONE));
+        new NbdExportView("v", null, null, MIB, false, 1, List.of(), IoCountersView.NONE));
     assertThat(pool.volume("v").open()).isTrue();
   }
 
@@ -193,12 +193,12 @@ class PoolStorageSystemTest {
 
   @Test
   void poolOpenElsewhereIsBusyAndMissingPoolIsNotFound() throws Exception {
-    var elsewhere = system(() -> new PoolHandle(open(directory), ExportController.NONE));
+    var elsewhere = system(() -> new PoolHandle(open(directory), NbdExportController.NONE));
     assertThatThrownBy(elsewhere::inventory)
         .isInstanceOf(Busy.class)
         .hasMessageContaining("could not reach the pool of other");
     var nowhere =
-        system(() -> new PoolHandle(open(directory.resolve("no")), ExportController.NONE));
+        system(() -> new PoolHandle(open(directory.resolve("no")), NbdExportController.NONE));
     assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
   }
 
@@ -232,7 +232,7 @@ class PoolStorageSystemTest {
   void unservedPoolIsOpenedPerOperation() throws Exception {
     pool.createUnmanaged("v");
     pool.close();
-    var system = system(() -> new PoolHandle(open(directory), ExportController.NONE));
+    var system = system(() -> new PoolHandle(open(directory), NbdExportController.NONE));
     var volume = system.inventory().volume("pool/v").orElseThrow();
     var outcome = system.apply(system.plan(snapshot(volume.uuid(), "s")), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -246,7 +246,7 @@ class PoolStorageSystemTest {
   void threadsShareAnUnservedPool() throws Exception {
     pool.createUnmanaged("v");
     pool.close();
-    var system = system(() -> new PoolHandle(open(directory), ExportController.NONE));
+    var system = system(() -> new PoolHandle(open(directory), NbdExportController.NONE));
     Callable<Inventory> look = system::inventory;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var looks = threads.invokeAll(Collections.nCopies(16, look));
@@ -737,7 +737,7 @@ class PoolStorageSystemTest {
     pool.apply(new Change.SetQuota(pool.uuid("v"), 0));
     pool.apply(new Change.CreateClone(pool.uuid("v"), "c+d", true, tags(), 2 * BLOCK));
     pool.exports.add(
-        new ExportView(
+        new NbdExportView(
             "v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of(), IoCountersView.NONE));
     assertThat(pool.volume("v").attributes())
         .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", null, base));
@@ -882,7 +882,7 @@ class PoolStorageSystemTest {
   @Test
   void aListingThatWasOvertakenIsNotUsedForTheNextPlan() throws Exception {
     var v = pool.createUnmanaged("v");
-    ExportController renamesAfterEachListing =
+    NbdExportController renamesAfterEachListing =
         () -> {
           var name = pool.volumes.list().getFirst().name();
           pool.volumes.rename(name, name + "x");
@@ -950,7 +950,7 @@ class PoolStorageSystemTest {
   void aReadOnlyPoolIsShownAndNotChanged() throws Exception {
     pool.createUnmanaged("v");
     pool.close();
-    var system = system(() -> new PoolHandle(readOnly(), ExportController.NONE));
+    var system = system(() -> new PoolHandle(readOnly(), NbdExportController.NONE));
     var seen = system.inventory().pools().getFirst();
     assertThat(seen.health().state()).isEqualTo(HealthStatus.State.READ_ONLY);
     assertThat(seen.capabilities()).isEmpty();

@@ -54,7 +54,7 @@ class VolumeLineageTest {
 
   private boolean mayMeet(String volume, String snapshot) throws IOException {
     var state =
-        PoolState.read(new PoolHandle(volumes, ExportController.NONE), FaultInjectingPool.NOW);
+        PoolState.read(new PoolHandle(volumes, NbdExportController.NONE), FaultInjectingPool.NOW);
     return VolumeLineage.of(state, volumes.get(volume))
         .mayShareAncestor(VolumeLineage.of(state, volumes.get(snapshot)));
   }

@@ -35,7 +35,7 @@ public final class BTree {
   ///
   /// @throws IOException if no metadata block is free
   public long createEmpty() throws IOException {
-    var root = transaction.newFrame(BlockKind.BTREE_NODE);
+    var root = transaction.newFrame(MetadataBlockKind.BTREE_NODE);
     BTreeNode.format(root.bytes(), BTreeNode.LEAF, valueBytes);
     return root.block();
   }

@@ -143,13 +143,13 @@ final class BTreeInserter {
     insertChild(parent, leftIndex + 1, middle);
   }
 
-  private CacheFrame newSibling(byte[] node) throws IOException {
-    var sibling = transaction.newFrame(BlockKind.BTREE_NODE);
+  private MetadataCacheFrame newSibling(byte[] node) throws IOException {
+    var sibling = transaction.newFrame(MetadataBlockKind.BTREE_NODE);
     BTreeNode.formatLike(sibling.bytes(), node);
     return sibling;
   }
 
-  private static void insertChild(byte[] parent, int index, CacheFrame child) {
+  private static void insertChild(byte[] parent, int index, MetadataCacheFrame child) {
     BTreeNode.insert(parent, index, BTreeNode.key(child.bytes(), 0));
     BTreeNode.setLongValue(parent, index, child.block());
   }

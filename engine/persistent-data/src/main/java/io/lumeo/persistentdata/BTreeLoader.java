@@ -203,12 +203,12 @@ public final class BTreeLoader {
   private static boolean isEqual(byte[] node, byte[] other) {
     return BTreeNode.flags(node) == BTreeNode.flags(other)
         && Arrays.equals(
-            node, BlockHeader.BYTES, node.length, other, BlockHeader.BYTES, other.length);
+            node, MetadataBlockHeader.BYTES, node.length, other, MetadataBlockHeader.BYTES, other.length);
   }
 
   private long store(byte[] node) throws IOException {
-    var frame = transaction.newFrame(BlockKind.BTREE_NODE);
-    BlockHeader.setBlockNumber(node, frame.block());
+    var frame = transaction.newFrame(MetadataBlockKind.BTREE_NODE);
+    MetadataBlockHeader.setBlockNumber(node, frame.block());
     System.arraycopy(node, 0, frame.bytes(), 0, node.length);
     unclaimed.set((int) frame.block());
     nodeCount++;

@@ -13,7 +13,7 @@ import java.lang.foreign.StructLayout;
 ///
 /// | bytes | field | |
 /// | --- | --- | --- |
-/// | 0..3 | `csum` | see [BlockChecksum] |
+/// | 0..3 | `csum` | see [MetadataBlockChecksum] |
 /// | 4..7 | `flags` | 1 = internal, 2 = leaf |
 /// | 8..15 | `blocknr` | |
 /// | 16..19 | `nr_entries` | entries in use |
@@ -32,13 +32,13 @@ final class BTreeNode {
 
   static final StructLayout HEADER =
       MemoryLayout.structLayout(
-          BlockHeader.LAYOUT.withName("header"),
+          MetadataBlockHeader.LAYOUT.withName("header"),
           U32.withName("nr_entries"),
           U32.withName("max_entries"),
           U32.withName("value_size"),
           U32.withName("padding"));
 
-  private static final int FLAGS = BlockHeader.FLAGS;
+  private static final int FLAGS = MetadataBlockHeader.FLAGS;
   private static final int ENTRY_COUNT = (int) HEADER.byteOffset(groupElement("nr_entries"));
   private static final int MAX_ENTRIES = (int) HEADER.byteOffset(groupElement("max_entries"));
   private static final int VALUE_BYTES = (int) HEADER.byteOffset(groupElement("value_size"));
@@ -118,9 +118,9 @@ final class BTreeNode {
   static void verifyCompatible(byte[] node, byte[] sibling) throws StorageException.Damaged {
     if (flags(node) != flags(sibling) || valueBytes(node) != valueBytes(sibling)) {
       throw damaged(
-          BlockHeader.blockNumber(sibling),
+          MetadataBlockHeader.blockNumber(sibling),
           "its type differs from that of its sibling, block %d"
-              .formatted(BlockHeader.blockNumber(node)));
+              .formatted(MetadataBlockHeader.blockNumber(node)));
     }
   }
 

@@ -48,7 +48,7 @@ public final class BTreeNodeReader {
   /// @throws StorageException.Damaged if the block is out of range or is not such a node
   public BTreeNodeView read(long block, int readAhead) throws IOException {
     int offset = load(block, readAhead);
-    BlockChecksum.verify(node, block, BlockKind.BTREE_NODE);
+    MetadataBlockChecksum.verify(node, block, MetadataBlockKind.BTREE_NODE);
     BTreeNode.verifyHeader(node, block);
     BTreeNode.requireValueSize(node, block, Long.BYTES);
     int firstKey = (offset + BTreeNode.KEYS) / Long.BYTES;
@@ -70,8 +70,8 @@ public final class BTreeNodeReader {
   /// Identifies a block by its checksum during a sequential scan; null if no kind matches.
   ///
   /// @throws IOException if the block is out of range or unreadable
-  public @Nullable BlockKind kindOf(long block) throws IOException {
-    return BlockChecksum.kindOf(segment.asSlice(load(block, MAX_READ_AHEAD), BLOCK_BYTES));
+  public @Nullable MetadataBlockKind kindOf(long block) throws IOException {
+    return MetadataBlockChecksum.kindOf(segment.asSlice(load(block, MAX_READ_AHEAD), BLOCK_BYTES));
   }
 
   /// Reads a node of any tree during a sequential scan. The view is valid until the next call.
@@ -79,7 +79,7 @@ public final class BTreeNodeReader {
   /// @throws StorageException.Damaged if the block is out of range or is not a node
   public BTreeNodeView readAny(long block) throws IOException {
     load(block, MAX_READ_AHEAD);
-    BlockChecksum.verify(node, block, BlockKind.BTREE_NODE);
+    MetadataBlockChecksum.verify(node, block, MetadataBlockKind.BTREE_NODE);
     BTreeNode.verify(node, block);
     return new BTreeNodeView(block, node);
   }

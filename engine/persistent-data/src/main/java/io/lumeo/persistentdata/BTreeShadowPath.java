@@ -17,7 +17,7 @@ final class BTreeShadowPath {
   private final BTreeValueType type;
 
   /// The nodes from the root to the leaf, and in each internal one the index of the next.
-  private final CacheFrame[] nodes = new CacheFrame[MAX_DEPTH];
+  private final MetadataCacheFrame[] nodes = new MetadataCacheFrame[MAX_DEPTH];
 
   private final int[] indexes = new int[MAX_DEPTH];
   private int leafLevel = NO_PATH;
@@ -112,10 +112,10 @@ final class BTreeShadowPath {
   }
 
   /// Returns a writable version of the node for one of its references.
-  CacheFrame shadow(long block) throws IOException {
+  MetadataCacheFrame shadow(long block) throws IOException {
     boolean shared = transaction.isShared(block);
     boolean wasShared = !shared && transaction.isOrWasShared(block);
-    var node = transaction.shadow(block, BlockKind.BTREE_NODE);
+    var node = transaction.shadow(block, MetadataBlockKind.BTREE_NODE);
     if (shared) {
       incrementValues(node.bytes());
     } else if (wasShared) {
@@ -125,14 +125,14 @@ final class BTreeShadowPath {
   }
 
   /// Shadows a child of a writable node.
-  CacheFrame shadowChild(byte[] parent, int index) throws IOException {
+  MetadataCacheFrame shadowChild(byte[] parent, int index) throws IOException {
     var child = shadow(BTreeNode.longValue(parent, index));
     BTreeNode.setLongValue(parent, index, child.block());
     return child;
   }
 
   /// Like [#shadowChild], for a sibling that will exchange entries with `node`.
-  CacheFrame shadowSibling(byte[] parent, int index, byte[] node) throws IOException {
+  MetadataCacheFrame shadowSibling(byte[] parent, int index, byte[] node) throws IOException {
     var sibling = shadowChild(parent, index);
     BTreeNode.verifyCompatible(node, sibling.bytes());
     return sibling;
@@ -140,7 +140,7 @@ final class BTreeShadowPath {
 
   /// Moves the was-shared mark from a node to its children. In the last durable commit another tree
   /// reached them through the node, and they must keep the mark wherever they are moved.
-  private void propagateWasShared(CacheFrame frame) throws IOException {
+  private void propagateWasShared(MetadataCacheFrame frame) throws IOException {
     var node = frame.bytes();
     int count = BTreeNode.entryCount(node);
     if (!BTreeNode.isLeaf(node)) {

@@ -46,7 +46,7 @@ public final class DiskSpaceMap {
   private final BitSet changed = new BitSet();
 
   /// The bitmap last modified in this transaction. The next update often hits the same one.
-  private @Nullable CacheFrame lastShadow;
+  private @Nullable MetadataCacheFrame lastShadow;
 
   /// The blocks freed since the last seal, and the unreleased blocks freed by sealed transactions.
   private FreedBlockSet freed = new FreedBlockSet();
@@ -167,7 +167,7 @@ public final class DiskSpaceMap {
 
   /// Recomputes an index entry from its bitmap.
   private void recount(int bitmap) throws IOException {
-    var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
+    var bytes = transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP);
     var counted = SpaceMapIndexEntry.of(bitmaps[bitmap], bytes);
     if (indexEntry(bitmap).contradicts(counted)) {
       changed.set(bitmap);
@@ -212,7 +212,7 @@ public final class DiskSpaceMap {
   /// @throws StorageException.Damaged if the block is out of range or the space map is damaged
   public int count(long block) throws IOException {
     requireExisting(block, block + 1);
-    var bytes = transaction.bytes(bitmaps[(int) (block / ENTRIES)], BlockKind.BITMAP);
+    var bytes = transaction.bytes(bitmaps[(int) (block / ENTRIES)], MetadataBlockKind.BITMAP);
     int count = SpaceMapBitmap.get(bytes, (int) (block % ENTRIES));
     return count < SpaceMapBitmap.OVERFLOW ? count : overflow.count(block);
   }
@@ -233,7 +233,7 @@ public final class DiskSpaceMap {
   }
 
   private int freeIn(int bitmap, long from, long to) throws IOException {
-    var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
+    var bytes = transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP);
     int free = 0;
     for (long block = from; block < to; block++) {
       free += SpaceMapBitmap.get(bytes, (int) (block % ENTRIES)) == 0 ? 1 : 0;
@@ -266,7 +266,7 @@ public final class DiskSpaceMap {
     while (true) {
       long location = (long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap);
       try {
-        int count = SpaceMapBitmap.get(transaction.bytes(location, BlockKind.BITMAP), entry);
+        int count = SpaceMapBitmap.get(transaction.bytes(location, MetadataBlockKind.BITMAP), entry);
         if ((long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap) == location) {
           return count;
         }
@@ -307,7 +307,7 @@ public final class DiskSpaceMap {
     if (last != null && last.block() == bitmaps[bitmap] && transaction.isExclusive(last)) {
       return last.bytes();
     }
-    var frame = transaction.shadow(bitmaps[bitmap], BlockKind.BITMAP);
+    var frame = transaction.shadow(bitmaps[bitmap], MetadataBlockKind.BITMAP);
     BITMAP_BLOCK.setRelease(bitmaps, bitmap, frame.block());
     changed.set(bitmap);
     lastShadow = frame;
@@ -487,7 +487,7 @@ public final class DiskSpaceMap {
     for (var sealed : sealedFreed) {
       addBits(held, sealed, bitmap);
     }
-    var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
+    var bytes = transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP);
     return SpaceMapBitmap.findZero(bytes, from, entriesOf(bitmap), held);
   }
 
@@ -541,7 +541,7 @@ public final class DiskSpaceMap {
     }
     growIndex(bitmapCount);
     for (; bitmap < bitmapCount; bitmap++) {
-      bitmaps[bitmap] = transaction.newBlock(BlockKind.BITMAP).block();
+      bitmaps[bitmap] = transaction.newBlock(MetadataBlockKind.BITMAP).block();
       zeroes[bitmap] = ENTRIES;
       changed.set(bitmap);
     }

@@ -107,12 +107,12 @@ final class MetadataSpaceMap {
     var counts = this.counts;
     indexBlock = root.bitmapRoot();
     overflowTree.open(root.refCountRoot());
-    var indexBytes = transaction.readUncached(indexBlock, BlockKind.INDEX);
+    var indexBytes = transaction.readUncached(indexBlock, MetadataBlockKind.INDEX);
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
       index[bitmap] =
           SpaceMapIndexEntry.read(
               MemorySegment.ofArray(indexBytes), SpaceMapIndexEntry.offsetInBlock(bitmap));
-      var bytes = transaction.readUncached(index[bitmap].block(), BlockKind.BITMAP);
+      var bytes = transaction.readUncached(index[bitmap].block(), MetadataBlockKind.BITMAP);
       SpaceMapBitmap.unpack(bytes, counts, bitmap * ENTRIES);
       var counted = SpaceMapIndexEntry.of(index[bitmap].block(), bytes);
       hasStaleHints |= index[bitmap].contradicts(counted);
@@ -364,13 +364,13 @@ final class MetadataSpaceMap {
 
   private void writeBitmap(int bitmap) {
     long block = index[bitmap].block();
-    var bytes = transaction.newFrame(block, BlockKind.BITMAP).bytes();
+    var bytes = transaction.newFrame(block, MetadataBlockKind.BITMAP).bytes();
     SpaceMapBitmap.pack(bytes, counts, bitmap * ENTRIES);
     index[bitmap] = SpaceMapIndexEntry.of(block, bytes);
   }
 
   private void writeIndex(long block) {
-    var bytes = transaction.newFrame(block, BlockKind.INDEX).segment();
+    var bytes = transaction.newFrame(block, MetadataBlockKind.INDEX).segment();
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
       index[bitmap].write(bytes, SpaceMapIndexEntry.offsetInBlock(bitmap));
     }

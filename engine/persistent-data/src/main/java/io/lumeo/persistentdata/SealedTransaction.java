@@ -15,14 +15,14 @@ public final class SealedTransaction {
   private final TransactionManager manager;
   private final BlockDevice device;
   private final SpaceMapRoot metadataRoot;
-  private final List<CacheFrame> frames;
+  private final List<MetadataCacheFrame> frames;
 
   /// @param frames sorted by block number
   SealedTransaction(
       TransactionManager manager,
       BlockDevice device,
       SpaceMapRoot metadataRoot,
-      List<CacheFrame> frames) {
+      List<MetadataCacheFrame> frames) {
     this.manager = manager;
     this.device = device;
     this.metadataRoot = metadataRoot;
@@ -51,7 +51,7 @@ public final class SealedTransaction {
       writeFrames();
       device.flush();
     }
-    BlockChecksum.seal(superblock, 0, BlockKind.SUPERBLOCK);
+    MetadataBlockChecksum.seal(superblock, 0, MetadataBlockKind.SUPERBLOCK);
     device.write(0, superblock.asSlice(0, TransactionManager.BLOCK_BYTES));
     device.flush();
   }
@@ -73,10 +73,10 @@ public final class SealedTransaction {
     }
   }
 
-  private void writeRun(List<CacheFrame> neighbors, MemorySegment run) throws IOException {
+  private void writeRun(List<MetadataCacheFrame> neighbors, MemorySegment run) throws IOException {
     long length = 0;
     for (var frame : neighbors) {
-      BlockChecksum.seal(frame.segment(), frame.block(), frame.kind());
+      MetadataBlockChecksum.seal(frame.segment(), frame.block(), frame.kind());
       MemorySegment.copy(frame.segment(), 0, run, length, TransactionManager.BLOCK_BYTES);
       length += TransactionManager.BLOCK_BYTES;
     }

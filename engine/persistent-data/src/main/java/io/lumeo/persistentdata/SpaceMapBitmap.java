@@ -11,7 +11,7 @@ import java.lang.foreign.StructLayout;
 ///
 /// | bytes | field | |
 /// | --- | --- | --- |
-/// | 0..15 | | [BlockHeader] |
+/// | 0..15 | | [MetadataBlockHeader] |
 /// | 16..4095 | `entries` | 510 numbers of 64 bits, 32 entries in each |
 ///
 /// Entry i of a word sits in its bits 2i and 2i+1 with the *high* bit of the value at the lower
@@ -28,7 +28,7 @@ final class SpaceMapBitmap {
 
   static final StructLayout LAYOUT =
       MemoryLayout.structLayout(
-          BlockHeader.LAYOUT.withName("header"),
+          MetadataBlockHeader.LAYOUT.withName("header"),
           MemoryLayout.sequenceLayout(WORD_COUNT, U64).withName("entries"));
 
   private static final int ENTRIES_OFFSET = (int) LAYOUT.byteOffset(groupElement("entries"));

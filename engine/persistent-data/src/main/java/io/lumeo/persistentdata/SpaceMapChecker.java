@@ -94,7 +94,7 @@ public final class SpaceMapChecker {
       throws IOException {
     boolean inOverflow = bitmapsInOverflow.get(bitmap);
     long first = (long) bitmap * ENTRIES;
-    for (long word : SpaceMapBitmap.toLongs(transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP))) {
+    for (long word : SpaceMapBitmap.toLongs(transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP))) {
       long end = Math.min(blockCount, first + SpaceMapBitmap.ENTRIES_PER_WORD);
       if (inOverflow || word != seen.word(first) || SpaceMapBitmap.overflowing(word) != 0) {
         for (long block = first; block < end; block++) {
@@ -172,7 +172,7 @@ public final class SpaceMapChecker {
     listener.onReference(block);
     MemorySegment index;
     try {
-      index = transaction.read(block, BlockKind.INDEX);
+      index = transaction.read(block, MetadataBlockKind.INDEX);
     } catch (IOException e) {
       isComplete = false;
       listener.onProblem(String.valueOf(e.getMessage()));
@@ -219,7 +219,7 @@ public final class SpaceMapChecker {
     listener.onReference(entry.block());
     byte[] bytes;
     try {
-      bytes = transaction.bytes(entry.block(), BlockKind.BITMAP);
+      bytes = transaction.bytes(entry.block(), MetadataBlockKind.BITMAP);
     } catch (IOException e) {
       isComplete = false;
       listener.onProblem(String.valueOf(e.getMessage()));

@@ -26,9 +26,9 @@ record SpaceMapIndexEntry(long block, int freeCount, int noneFreeBefore) {
   /// That bounds the metadata to 255 bitmaps. Unused entries are zero.
   static final StructLayout BLOCK_LAYOUT =
       MemoryLayout.structLayout(
-          BlockHeader.LAYOUT.withName("header"),
+          MetadataBlockHeader.LAYOUT.withName("header"),
           MemoryLayout.sequenceLayout(
-                  (TransactionManager.BLOCK_BYTES - BlockHeader.BYTES) / BYTES, LAYOUT)
+                  (TransactionManager.BLOCK_BYTES - MetadataBlockHeader.BYTES) / BYTES, LAYOUT)
               .withName("index"));
 
   static final int PER_BLOCK = 255;

@@ -37,9 +37,9 @@ public final class TransactionManager {
       (long) SpaceMapIndexEntry.PER_BLOCK * SpaceMapBitmap.ENTRIES;
 
   private final BlockDevice device;
-  private final BlockCache cache;
+  private final MetadataBlockCache cache;
   private final MetadataSpaceMap space;
-  private long transaction = CacheFrame.COMMITTED + 1;
+  private long transaction = MetadataCacheFrame.COMMITTED + 1;
   private @Nullable SealedTransaction sealed;
 
   private TransactionManager(BlockDevice device, long blockCount, long cacheBytes)
@@ -50,7 +50,7 @@ public final class TransactionManager {
               .formatted(blockCount, MAX_BLOCKS));
     }
     this.device = device;
-    this.cache = new BlockCache(this::readVerified, cacheBytes);
+    this.cache = new MetadataBlockCache(this::readVerified, cacheBytes);
     this.space = new MetadataSpaceMap(this, blockCount);
   }
 
@@ -116,22 +116,22 @@ public final class TransactionManager {
   /// and for a node also its header and key order.
   ///
   /// @throws StorageException.Damaged if verification fails
-  public MemorySegment read(long block, BlockKind kind) throws IOException {
+  public MemorySegment read(long block, MetadataBlockKind kind) throws IOException {
     return MemorySegment.ofArray(bytes(block, kind)).asReadOnly();
   }
 
   /// Like [#read], for nodes on the hot path, without the read-only wrapper.
   byte[] node(long block) throws IOException {
-    return cache.bytes(block, BlockKind.BTREE_NODE);
+    return cache.bytes(block, MetadataBlockKind.BTREE_NODE);
   }
 
   /// Like [#node], but returns null if the node is not cached. Never blocks.
   byte @Nullable [] cachedNode(long block) {
-    return cache.cachedBytes(block, BlockKind.BTREE_NODE);
+    return cache.cachedBytes(block, MetadataBlockKind.BTREE_NODE);
   }
 
   /// Like [#node], for any kind of block.
-  byte[] bytes(long block, BlockKind kind) throws IOException {
+  byte[] bytes(long block, MetadataBlockKind kind) throws IOException {
     return cache.bytes(block, kind);
   }
 
@@ -144,19 +144,19 @@ public final class TransactionManager {
     }
   }
 
-  private CacheFrame readVerified(long block, BlockKind kind) throws IOException {
+  private MetadataCacheFrame readVerified(long block, MetadataBlockKind kind) throws IOException {
     requireExisting(block, space.blockCount());
     var bytes = new byte[BLOCK_BYTES];
     device.read(block * BLOCK_BYTES, MemorySegment.ofArray(bytes));
-    BlockChecksum.verify(bytes, block, kind);
-    if (kind == BlockKind.BTREE_NODE) {
+    MetadataBlockChecksum.verify(bytes, block, kind);
+    if (kind == MetadataBlockKind.BTREE_NODE) {
       BTreeNode.verify(bytes, block);
     }
-    return new CacheFrame(block, kind, bytes, CacheFrame.COMMITTED);
+    return new MetadataCacheFrame(block, kind, bytes, MetadataCacheFrame.COMMITTED);
   }
 
   /// Reads a block that will not be needed again soon, bypassing the cache.
-  byte[] readUncached(long block, BlockKind kind) throws IOException {
+  byte[] readUncached(long block, MetadataBlockKind kind) throws IOException {
     return readVerified(block, kind).bytes();
   }
 
@@ -164,23 +164,23 @@ public final class TransactionManager {
   ///
   /// @throws StorageException.OutOfSpace if no block is free, other than those freed since the last
   ///   completed commit
-  public AllocatedBlock newBlock(BlockKind kind) throws IOException {
+  public AllocatedMetadataBlock newBlock(MetadataBlockKind kind) throws IOException {
     var frame = newFrame(kind);
-    return new AllocatedBlock(frame.block(), frame.segment());
+    return new AllocatedMetadataBlock(frame.block(), frame.segment());
   }
 
-  CacheFrame newFrame(BlockKind kind) throws IOException {
+  MetadataCacheFrame newFrame(MetadataBlockKind kind) throws IOException {
     return newFrame(space.allocate(), kind);
   }
 
   /// Creates the frame for a block that is already allocated.
-  CacheFrame newFrame(long block, BlockKind kind) {
+  MetadataCacheFrame newFrame(long block, MetadataBlockKind kind) {
     return add(block, kind, new byte[BLOCK_BYTES]);
   }
 
-  private CacheFrame add(long block, BlockKind kind, byte[] bytes) {
-    BlockHeader.setBlockNumber(bytes, block);
-    var frame = new CacheFrame(block, kind, bytes, transaction);
+  private MetadataCacheFrame add(long block, MetadataBlockKind kind, byte[] bytes) {
+    MetadataBlockHeader.setBlockNumber(bytes, block);
+    var frame = new MetadataCacheFrame(block, kind, bytes, transaction);
     cache.add(frame);
     return frame;
   }
@@ -189,7 +189,7 @@ public final class TransactionManager {
   /// transaction created it and it is unshared, otherwise a copy that takes over that reference. If
   /// the block [was shared][#isShared], the caller must increment the counts of the copy's
   /// children.
-  CacheFrame shadow(long block, BlockKind kind) throws IOException {
+  MetadataCacheFrame shadow(long block, MetadataBlockKind kind) throws IOException {
     var original = cache.frame(block, kind);
     if (original.transaction() == transaction && count(block) == 1) {
       return original;
@@ -202,7 +202,7 @@ public final class TransactionManager {
 
   /// Returns whether the frame can be modified in place: this transaction created it, and it has
   /// never been shared.
-  boolean isExclusive(CacheFrame frame) {
+  boolean isExclusive(MetadataCacheFrame frame) {
     return frame.transaction() == transaction && space.isExclusive(frame.block());
   }
 
@@ -314,7 +314,7 @@ public final class TransactionManager {
     }
     var root = space.seal();
     var frames = new ArrayList<>(cache.seal());
-    frames.sort(Comparator.comparingLong(CacheFrame::block));
+    frames.sort(Comparator.comparingLong(MetadataCacheFrame::block));
     var result = new SealedTransaction(this, device, root, frames);
     sealed = result;
     transaction++;

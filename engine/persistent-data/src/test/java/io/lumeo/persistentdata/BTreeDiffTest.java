@@ -135,7 +135,7 @@ class BTreeDiffTest {
     // Its last child is itself: a cycle.
     var bytes = (byte[]) node.heapBase().orElseThrow();
     BTreeNode.setLongValue(bytes, BTreeNode.entryCount(bytes) - 1, root);
-    BlockChecksum.seal(node, root, BlockKind.BTREE_NODE);
+    MetadataBlockChecksum.seal(node, root, MetadataBlockKind.BTREE_NODE);
     device.write(root * TransactionManager.BLOCK_BYTES, node);
     var damaged = MiniPool.open(device, SHAPE);
     assertThatThrownBy(() -> differences(damaged, 1, 0, 0, Long.MAX_VALUE, Integer.MAX_VALUE))

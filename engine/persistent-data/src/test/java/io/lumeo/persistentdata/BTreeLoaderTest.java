@@ -103,7 +103,7 @@ class BTreeLoaderTest {
     long root = loader.buildTree(List.of());
     var spaceMap = commit();
 
-    assertThat(reader.kindOf(root)).isEqualTo(BlockKind.BTREE_NODE);
+    assertThat(reader.kindOf(root)).isEqualTo(MetadataBlockKind.BTREE_NODE);
     assertThat(reader.kindOf(BLOCKS - 1)).isNull();
     assertThat(reader.readAny(spaceMap.refCountRoot()).valueBytes()).isEqualTo(Integer.BYTES);
     for (long block : new long[] {spaceMap.refCountRoot(), spaceMap.bitmapRoot(), BLOCKS}) {

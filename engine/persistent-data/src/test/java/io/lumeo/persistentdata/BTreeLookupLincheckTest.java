@@ -149,7 +149,7 @@ public final class BTreeLookupLincheckTest {
             forClasses(
                     LittleEndian.class.getName(),
                     SpaceMapBitmap.class.getName(),
-                    BlockChecksum.class.getName(),
+                    MetadataBlockChecksum.class.getName(),
                     MetadataSpaceMap.class.getName())
                 .allMethods()
                 .ignore())

@@ -203,7 +203,7 @@ class BTreeTest {
   }
 
   private long onlyChild(long child) throws IOException {
-    var node = transaction.newFrame(BlockKind.BTREE_NODE);
+    var node = transaction.newFrame(MetadataBlockKind.BTREE_NODE);
     BTreeNode.format(node.bytes(), BTreeNode.INTERNAL, BTreeNode.CHILD_BYTES);
     BTreeNode.insert(node.bytes(), 0, 0);
     BTreeNode.setLongValue(node.bytes(), 0, child);
@@ -336,7 +336,7 @@ class BTreeTest {
 
   /// An internal node whose only child is itself.
   private long cycle() throws IOException {
-    var node = transaction.newFrame(BlockKind.BTREE_NODE);
+    var node = transaction.newFrame(MetadataBlockKind.BTREE_NODE);
     BTreeNode.format(node.bytes(), BTreeNode.INTERNAL, BTreeNode.CHILD_BYTES);
     BTreeNode.insert(node.bytes(), 0, 0);
     BTreeNode.setLongValue(node.bytes(), 0, node.block());
@@ -380,7 +380,7 @@ class BTreeTest {
   @Test
   void aChildOutsideItsParentsRangeIsDamage() throws IOException {
     long root = filled(1000);
-    var node = transaction.shadow(root, BlockKind.BTREE_NODE).bytes();
+    var node = transaction.shadow(root, MetadataBlockKind.BTREE_NODE).bytes();
     BTreeNode.setKey(node, 1, BTreeNode.key(node, 1) + 1);
 
     assertThatThrownBy(() -> tree.forEach(root, 0, 1000, (_, _) -> true))
@@ -391,7 +391,7 @@ class BTreeTest {
   @Test
   void incompatibleSiblingsAreNotRebalanced() throws IOException {
     long root = filled(400);
-    var node = transaction.shadow(root, BlockKind.BTREE_NODE).bytes();
+    var node = transaction.shadow(root, MetadataBlockKind.BTREE_NODE).bytes();
     BTreeNode.setLongValue(node, 0, new BTree(transaction, BTreeValueType.plain(24)).createEmpty());
 
     assertThatThrownBy(

@@ -18,28 +18,28 @@ class BlockCacheBoundTest {
   /// Whether a cache miss can read from the device.
   private boolean readable = true;
 
-  private final BlockCache cache = new BlockCache(this::read, CAPACITY_BYTES);
+  private final MetadataBlockCache cache = new MetadataBlockCache(this::read, CAPACITY_BYTES);
 
   private static final class CacheMissException extends IOException {
     private static final long serialVersionUID = 1;
   }
 
-  private CacheFrame read(long block, BlockKind kind) throws IOException {
+  private MetadataCacheFrame read(long block, MetadataBlockKind kind) throws IOException {
     if (!readable) {
       throw new CacheMissException();
     }
-    return frame(block, kind, CacheFrame.COMMITTED);
+    return frame(block, kind, MetadataCacheFrame.COMMITTED);
   }
 
-  private static CacheFrame frame(long block, BlockKind kind, long transaction) {
-    var bytes = new byte[BlockHeader.BYTES];
-    BlockHeader.setBlockNumber(bytes, block);
-    return new CacheFrame(block, kind, bytes, transaction);
+  private static MetadataCacheFrame frame(long block, MetadataBlockKind kind, long transaction) {
+    var bytes = new byte[MetadataBlockHeader.BYTES];
+    MetadataBlockHeader.setBlockNumber(bytes, block);
+    return new MetadataCacheFrame(block, kind, bytes, transaction);
   }
 
   private void scan() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {
-      cache.bytes(block, BlockKind.BTREE_NODE);
+      cache.bytes(block, MetadataBlockKind.BTREE_NODE);
     }
   }
 
@@ -49,7 +49,7 @@ class BlockCacheBoundTest {
     var held = new BitSet();
     for (int block = 0; block < BLOCKS; block++) {
       try {
-        cache.bytes(block, BlockKind.BTREE_NODE);
+        cache.bytes(block, MetadataBlockKind.BTREE_NODE);
         held.set(block);
       } catch (CacheMissException _) {
         // Not cached, so not counted.
@@ -77,9 +77,9 @@ class BlockCacheBoundTest {
   void blocksReadTwiceAreAdmitted() throws IOException {
     scan();
     for (int block = 0; block < BLOCKS; block++) {
-      cache.bytes(block, BlockKind.BTREE_NODE);
-      cache.bytes(block, BlockKind.BTREE_NODE);
-      assertThat(cache.cachedBytes(block, BlockKind.BTREE_NODE)).isNotNull();
+      cache.bytes(block, MetadataBlockKind.BTREE_NODE);
+      cache.bytes(block, MetadataBlockKind.BTREE_NODE);
+      assertThat(cache.cachedBytes(block, MetadataBlockKind.BTREE_NODE)).isNotNull();
     }
     assertThat(held().cardinality()).isLessThanOrEqualTo(CAPACITY);
   }
@@ -87,7 +87,7 @@ class BlockCacheBoundTest {
   @Test
   void dirtyBlocksArePinnedOnlyUntilWritten() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {
-      cache.add(frame(block, BlockKind.BTREE_NODE, 1));
+      cache.add(frame(block, MetadataBlockKind.BTREE_NODE, 1));
     }
     assertThat(cache.dirtyCount()).isEqualTo(BLOCKS);
     assertThat(held().cardinality()).isEqualTo(BLOCKS);
@@ -104,7 +104,7 @@ class BlockCacheBoundTest {
   @Test
   void freedBlocksAreEvicted() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {
-      cache.add(frame(block, BlockKind.BTREE_NODE, 1));
+      cache.add(frame(block, MetadataBlockKind.BTREE_NODE, 1));
       cache.drop(block);
     }
     assertThat(cache.dirtyCount()).isZero();

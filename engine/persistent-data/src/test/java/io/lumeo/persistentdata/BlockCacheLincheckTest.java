@@ -20,37 +20,37 @@ import org.junit.jupiter.api.Test;
 /// were current at some point during the read, whether dirty, sealed, cached or on the device.
 @Param(name = "block", gen = IntGen.class, conf = "1:3")
 public final class BlockCacheLincheckTest {
-  private static final int VALUE = BlockHeader.BYTES;
+  private static final int VALUE = MetadataBlockHeader.BYTES;
 
   private final Map<Long, Integer> device = new ConcurrentHashMap<>();
-  private final BlockCache cache = new BlockCache(this::readDevice, 0);
+  private final MetadataBlockCache cache = new MetadataBlockCache(this::readDevice, 0);
 
   /// Fills the cache's only set with other blocks, so that every block evicts another.
   public BlockCacheLincheckTest() throws IOException {
-    for (int block = 10; block < 10 + BlockCache.WAYS; block++) {
+    for (int block = 10; block < 10 + MetadataBlockCache.WAYS; block++) {
       read(block);
     }
   }
 
-  private CacheFrame readDevice(long block, BlockKind kind) {
+  private MetadataCacheFrame readDevice(long block, MetadataBlockKind kind) {
     return frame(block, device.getOrDefault(block, 0));
   }
 
-  private static CacheFrame frame(long block, int value) {
+  private static MetadataCacheFrame frame(long block, int value) {
     var bytes = new byte[VALUE + Integer.BYTES];
-    BlockHeader.setBlockNumber(bytes, block);
+    MetadataBlockHeader.setBlockNumber(bytes, block);
     LittleEndian.setInt(bytes, VALUE, value);
-    return new CacheFrame(block, BlockKind.BITMAP, bytes, CacheFrame.COMMITTED);
+    return new MetadataCacheFrame(block, MetadataBlockKind.BITMAP, bytes, MetadataCacheFrame.COMMITTED);
   }
 
   @Operation
   public int read(@Param(name = "block") int block) throws IOException {
-    return LittleEndian.getInt(cache.bytes(block, BlockKind.BITMAP), VALUE);
+    return LittleEndian.getInt(cache.bytes(block, MetadataBlockKind.BITMAP), VALUE);
   }
 
   @Operation(nonParallelGroup = "mutator")
   public int readAsMutator(@Param(name = "block") int block) throws IOException {
-    return LittleEndian.getInt(cache.frame(block, BlockKind.BITMAP).bytes(), VALUE);
+    return LittleEndian.getInt(cache.frame(block, MetadataBlockKind.BITMAP).bytes(), VALUE);
   }
 
   @Operation(nonParallelGroup = "mutator")

@@ -49,7 +49,7 @@ class DamagedMetadataFuzzTest {
     while (true) {
       long number = random.nextInt((int) SHAPE.metadataBlocks());
       device.read(number * TransactionManager.BLOCK_BYTES, block);
-      var kind = BlockChecksum.kindOf(block);
+      var kind = MetadataBlockChecksum.kindOf(block);
       if (kind != null) {
         for (int flips = random.nextInt(3); flips >= 0; flips--) {
           // The headers are where most of the harm can be done.
@@ -59,7 +59,7 @@ class DamagedMetadataFuzzTest {
           block.set(ValueLayout.JAVA_BYTE, at, flipped);
         }
         if (forgeChecksum) {
-          BlockChecksum.seal(block, number, kind);
+          MetadataBlockChecksum.seal(block, number, kind);
         }
         device.write(number * TransactionManager.BLOCK_BYTES, block);
         return;

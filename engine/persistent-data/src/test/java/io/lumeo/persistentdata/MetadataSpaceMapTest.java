@@ -51,7 +51,7 @@ class MetadataSpaceMapTest {
 
     var root = commit(transaction);
 
-    var index = transaction.read(root.bitmapRoot(), BlockKind.INDEX);
+    var index = transaction.read(root.bitmapRoot(), MetadataBlockKind.INDEX);
     assertThat(SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(1)).freeCount())
         .isEqualTo(SpaceMapBitmap.ENTRIES);
     assertThat(SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(2)))
@@ -61,7 +61,7 @@ class MetadataSpaceMapTest {
   @Test
   void aFreedBlockIsNotReusedBeforeTheCommit() throws IOException {
     var transaction = TransactionManager.create(device(32), 32, CACHE_BYTES);
-    long block = transaction.newBlock(BlockKind.BITMAP).block();
+    long block = transaction.newBlock(MetadataBlockKind.BITMAP).block();
     commit(transaction);
     transaction.decrement(block);
     assertThat(transaction.count(block)).isZero();
@@ -79,7 +79,7 @@ class MetadataSpaceMapTest {
       throws IOException {
     var blocks = new ArrayList<Long>();
     for (int i = 0; i < count; i++) {
-      blocks.add(transaction.newBlock(BlockKind.BITMAP).block());
+      blocks.add(transaction.newBlock(MetadataBlockKind.BITMAP).block());
     }
     return blocks;
   }
@@ -89,11 +89,11 @@ class MetadataSpaceMapTest {
     var transaction = TransactionManager.create(device(16), 16, CACHE_BYTES);
     var blocks = allocateAll(transaction, (int) transaction.allocatableBlockCount());
 
-    assertThatThrownBy(() -> transaction.newBlock(BlockKind.BITMAP))
+    assertThatThrownBy(() -> transaction.newBlock(MetadataBlockKind.BITMAP))
         .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessage("all 16 metadata blocks are in use; extend the metadata");
     transaction.decrement(blocks.getFirst());
-    assertThatThrownBy(() -> transaction.newBlock(BlockKind.BITMAP))
+    assertThatThrownBy(() -> transaction.newBlock(MetadataBlockKind.BITMAP))
         .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessage(
             "the 1 free metadata blocks cannot be reused before the next commit; commit,"
@@ -214,7 +214,7 @@ class MetadataSpaceMapTest {
   void aCountThatTheOverflowTreeDoesNotHaveIsDamage() throws IOException {
     var device = device(64);
     var transaction = TransactionManager.create(device, 64, CACHE_BYTES);
-    long block = transaction.newBlock(BlockKind.BITMAP).block();
+    long block = transaction.newBlock(MetadataBlockKind.BITMAP).block();
     transaction.increment(block);
     transaction.increment(block);
     var root = commit(transaction);
@@ -259,7 +259,7 @@ class MetadataSpaceMapTest {
     SpaceMapBitmap.set(bitmap, 1, 2);
     SpaceMapBitmap.set(bitmap, 2, 3);
 
-    assertThat(bitmap[BlockHeader.BYTES]).isEqualTo((byte) 0b11_01_10);
-    assertThat(Arrays.copyOfRange(bitmap, BlockHeader.BYTES + 1, bitmap.length)).containsOnly(0);
+    assertThat(bitmap[MetadataBlockHeader.BYTES]).isEqualTo((byte) 0b11_01_10);
+    assertThat(Arrays.copyOfRange(bitmap, MetadataBlockHeader.BYTES + 1, bitmap.length)).containsOnly(0);
   }
 }

@@ -80,7 +80,7 @@ final class MiniPool {
   static MiniPool open(BlockDevice device, Geometry shape) throws IOException {
     var superblock = MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]);
     device.read(0, superblock);
-    BlockChecksum.verify(superblock, 0, BlockKind.SUPERBLOCK);
+    MetadataBlockChecksum.verify(superblock, 0, MetadataBlockKind.SUPERBLOCK);
     var metadataRoot = SpaceMapRoot.read(superblock, METADATA_ROOT);
     var dataRoot = SpaceMapRoot.read(superblock, DATA_ROOT);
     var transaction = TransactionManager.open(device, metadataRoot, shape.cacheBytes());
@@ -214,7 +214,7 @@ final class MiniPool {
     var dataPointers = new HashMap<Long, Integer>();
     pointers.put(0L, 1);
     pointers.put(metadataRoot.bitmapRoot(), 1);
-    var index = transaction.read(metadataRoot.bitmapRoot(), BlockKind.INDEX);
+    var index = transaction.read(metadataRoot.bitmapRoot(), MetadataBlockKind.INDEX);
     for (int i = 0; i < Math.ceilDiv(metadataRoot.blockCount(), SpaceMapBitmap.ENTRIES); i++) {
       var entry = SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(i));
       pointers.put(entry.block(), 1);
@@ -263,7 +263,7 @@ final class MiniPool {
   }
 
   private void assertEntryFits(SpaceMapIndexEntry entry) throws IOException {
-    var bitmap = transaction.bytes(entry.block(), BlockKind.BITMAP);
+    var bitmap = transaction.bytes(entry.block(), MetadataBlockKind.BITMAP);
     assertThat(entry.freeCount()).isEqualTo(SpaceMapBitmap.zeroCount(bitmap));
     int firstZero = SpaceMapBitmap.findZero(bitmap, 0, SpaceMapBitmap.ENTRIES, List.of());
     assertThat(entry.noneFreeBefore())

@@ -117,7 +117,7 @@ class PoolCrashTest {
     private static boolean hasSuperblock(CrashingDisk disk) throws IOException {
       var block = MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]);
       disk.read(0, block);
-      return BlockChecksum.kindOf(block) == BlockKind.SUPERBLOCK;
+      return MetadataBlockChecksum.kindOf(block) == MetadataBlockKind.SUPERBLOCK;
     }
   }
 }

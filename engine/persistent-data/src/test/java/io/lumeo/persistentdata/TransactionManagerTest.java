@@ -35,7 +35,7 @@ class TransactionManagerTest {
   void aNewBlockIsZeroedAndCountedOnce() throws IOException {
     var transaction = create();
 
-    var block = transaction.newBlock(BlockKind.SUPERBLOCK);
+    var block = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
 
     assertThat(transaction.count(block.block())).isOne();
     assertThat(transaction.isShared(block.block())).isFalse();
@@ -46,7 +46,7 @@ class TransactionManagerTest {
   @Test
   void nothingIsWrittenBeforeTheCommit() throws IOException {
     var transaction = create();
-    transaction.newBlock(BlockKind.BITMAP);
+    transaction.newBlock(MetadataBlockKind.BITMAP);
     assertThat(transaction.dirtyBlockCount()).isPositive();
     assertThat(disk.unflushedCount()).isZero();
 
@@ -62,12 +62,12 @@ class TransactionManagerTest {
   @Test
   void committedBlocksSurviveReopening() throws IOException {
     var transaction = create();
-    var block = transaction.newBlock(BlockKind.SUPERBLOCK);
+    var block = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
     block.bytes().set(LittleEndian.U64, 100, 42);
     var root = commit(transaction);
 
     var bytes =
-        TransactionManager.open(disk, root, CACHE_BYTES).read(block.block(), BlockKind.SUPERBLOCK);
+        TransactionManager.open(disk, root, CACHE_BYTES).read(block.block(), MetadataBlockKind.SUPERBLOCK);
 
     assertThat(bytes.get(LittleEndian.U64, 100)).isEqualTo(42);
     assertThat(bytes.isReadOnly()).isTrue();
@@ -76,17 +76,17 @@ class TransactionManagerTest {
   @Test
   void aBlockIsShadowedOncePerTransactionAndCopiedWhenItIsShared() throws IOException {
     var transaction = create();
-    var first = transaction.newFrame(BlockKind.BITMAP);
-    assertThat(transaction.shadow(first.block(), BlockKind.BITMAP)).isSameAs(first);
+    var first = transaction.newFrame(MetadataBlockKind.BITMAP);
+    assertThat(transaction.shadow(first.block(), MetadataBlockKind.BITMAP)).isSameAs(first);
 
     commit(transaction);
-    var second = transaction.shadow(first.block(), BlockKind.BITMAP);
+    var second = transaction.shadow(first.block(), MetadataBlockKind.BITMAP);
     assertThat(second.block()).isNotEqualTo(first.block());
     assertThat(transaction.count(first.block())).isZero();
-    assertThat(transaction.shadow(second.block(), BlockKind.BITMAP)).isSameAs(second);
+    assertThat(transaction.shadow(second.block(), MetadataBlockKind.BITMAP)).isSameAs(second);
 
     transaction.increment(second.block());
-    var third = transaction.shadow(second.block(), BlockKind.BITMAP);
+    var third = transaction.shadow(second.block(), MetadataBlockKind.BITMAP);
     assertThat(third.block()).isNotEqualTo(second.block());
     assertThat(transaction.count(second.block())).isOne();
   }
@@ -94,18 +94,18 @@ class TransactionManagerTest {
   @Test
   void aSealedBlockIsCopiedBeforeItIsChanged() throws IOException {
     var transaction = create();
-    var original = transaction.newFrame(BlockKind.BITMAP);
+    var original = transaction.newFrame(MetadataBlockKind.BITMAP);
     SpaceMapBitmap.set(original.bytes(), 7, 1);
     var sealed = transaction.seal();
 
-    var shadow = transaction.shadow(original.block(), BlockKind.BITMAP);
+    var shadow = transaction.shadow(original.block(), MetadataBlockKind.BITMAP);
     SpaceMapBitmap.set(shadow.bytes(), 7, 2);
     sealed.write(superblock);
     sealed.complete();
 
     assertThat(shadow.block()).isNotEqualTo(original.block());
     var reopened = TransactionManager.open(disk, sealed.metadataRoot(), CACHE_BYTES);
-    assertThat(SpaceMapBitmap.get(reopened.bytes(original.block(), BlockKind.BITMAP), 7)).isOne();
+    assertThat(SpaceMapBitmap.get(reopened.bytes(original.block(), MetadataBlockKind.BITMAP), 7)).isOne();
   }
 
   @Test
@@ -136,7 +136,7 @@ class TransactionManagerTest {
   void aBlockThatIsFreedAgainIsNotWritten() throws IOException {
     var transaction = create();
     commit(transaction);
-    long block = transaction.newBlock(BlockKind.BTREE_NODE).block();
+    long block = transaction.newBlock(MetadataBlockKind.BTREE_NODE).block();
     transaction.decrement(block);
 
     var sealed = transaction.seal();
@@ -148,7 +148,7 @@ class TransactionManagerTest {
   void blocksAreWrittenInOrderAndNeighborsTogetherAndTheSuperblockLast() throws IOException {
     var transaction = create();
     for (int i = 0; i < 600; i++) {
-      transaction.newBlock(BlockKind.BITMAP);
+      transaction.newBlock(MetadataBlockKind.BITMAP);
     }
     var operations = new ArrayList<String>();
     disk.inject((operation, offset, length) ->
@@ -170,11 +170,11 @@ class TransactionManagerTest {
   @Test
   void aFailedWriteLeavesTheLastCommit() throws IOException {
     var transaction = create();
-    var block = transaction.newBlock(BlockKind.SUPERBLOCK);
+    var block = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
     block.bytes().set(LittleEndian.U64, 100, 1);
     var root = commit(transaction);
     transaction.decrement(block.block());
-    transaction.newBlock(BlockKind.SUPERBLOCK);
+    transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
     var sealed = transaction.seal();
     disk.inject(DiskFault.atNth(DiskFault.Operation.FLUSH, 1));
 
@@ -182,22 +182,22 @@ class TransactionManagerTest {
 
     disk.inject(DiskFault.NONE);
     var reopened = TransactionManager.open(disk, root, CACHE_BYTES);
-    assertThat(reopened.read(block.block(), BlockKind.SUPERBLOCK).get(LittleEndian.U64, 100))
+    assertThat(reopened.read(block.block(), MetadataBlockKind.SUPERBLOCK).get(LittleEndian.U64, 100))
         .isOne();
   }
 
   @Test
   void aBlockOfAnotherKindIsNotRead() throws IOException {
     var transaction = create();
-    long block = transaction.newBlock(BlockKind.BITMAP).block();
+    long block = transaction.newBlock(MetadataBlockKind.BITMAP).block();
     var root = commit(transaction);
     var reopened = TransactionManager.open(disk, root, CACHE_BYTES);
 
     for (var manager : new TransactionManager[] {transaction, reopened}) {
-      assertThatThrownBy(() -> manager.read(block, BlockKind.BTREE_NODE))
+      assertThatThrownBy(() -> manager.read(block, MetadataBlockKind.BTREE_NODE))
           .isInstanceOf(StorageException.Damaged.class)
           .hasMessageContaining("is a space-map bitmap, expected a B-tree node");
-      assertThat(manager.read(block, BlockKind.BITMAP)).isNotNull();
+      assertThat(manager.read(block, MetadataBlockKind.BITMAP)).isNotNull();
     }
   }
 
@@ -206,7 +206,7 @@ class TransactionManagerTest {
     var transaction = create();
 
     for (long block : new long[] {-1, 0, BLOCKS, Long.MAX_VALUE, (1L << 32) | 5}) {
-      assertThatThrownBy(() -> transaction.read(block, BlockKind.BITMAP))
+      assertThatThrownBy(() -> transaction.read(block, MetadataBlockKind.BITMAP))
           .isInstanceOf(StorageException.Damaged.class)
           .hasMessageContaining("out of range: must be between 1 and 1023");
     }
@@ -217,13 +217,13 @@ class TransactionManagerTest {
     var transaction = TransactionManager.create(disk, BLOCKS, 0);
     var blocks = new ArrayList<Long>();
     for (int i = 0; i < 500; i++) {
-      var block = transaction.newBlock(BlockKind.SUPERBLOCK);
+      var block = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
       block.bytes().set(LittleEndian.U64, 16, i);
       blocks.add(block.block());
     }
     for (int round = 0; round < 3; round++) {
       for (int i = 0; i < blocks.size(); i++) {
-        var bytes = transaction.read(blocks.get(i), BlockKind.SUPERBLOCK);
+        var bytes = transaction.read(blocks.get(i), MetadataBlockKind.SUPERBLOCK);
         assertThat(bytes.get(LittleEndian.U64, 16)).isEqualTo(i);
       }
       if (round < 2) {

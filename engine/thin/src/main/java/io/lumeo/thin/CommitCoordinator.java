@@ -43,7 +43,7 @@ final class CommitCoordinator {
   private final PoolClock clock;
 
   /// The commit that has a leader but has not started.
-  private final AtomicReference<@Nullable CommitGroup> next = new AtomicReference<>();
+  private final AtomicReference<@Nullable GroupCommitBatch> next = new AtomicReference<>();
 
   // The number of callers that the next leader waits for, and its deadline. Guarded by the commit
   // lock.
@@ -160,7 +160,7 @@ final class CommitCoordinator {
   }
 
   private void makeDurable(BatchMode batchMode) throws IOException {
-    var own = new CommitGroup();
+    var own = new GroupCommitBatch();
     while (true) {
       var joined = next.compareAndExchange(null, own);
       if (joined == null) {
@@ -174,7 +174,7 @@ final class CommitCoordinator {
     }
   }
 
-  private void lead(CommitGroup group, BatchMode batchMode) throws IOException {
+  private void lead(GroupCommitBatch group, BatchMode batchMode) throws IOException {
     PendingDiscard freed = null;
     boolean durable = false;
     pool.commitLock.lock();
@@ -195,7 +195,7 @@ final class CommitCoordinator {
     }
   }
 
-  private void awaitBatch(CommitGroup group, int callers) {
+  private void awaitBatch(GroupCommitBatch group, int callers) {
     try {
       group.awaitMembers(callers, bounded(Duration.between(clock.now(), batchDeadline)), clock);
     } finally {
@@ -207,7 +207,7 @@ final class CommitCoordinator {
   /// waiting may share it; waiting for them is worth half the duration of this commit.
   ///
   /// @param elapsed zero for a data-only flush, because a single sync does not justify waiting
-  private void planNextBatch(CommitGroup completed, Duration elapsed) {
+  private void planNextBatch(GroupCommitBatch completed, Duration elapsed) {
     var waiting = next.get();
     expectedCallers = completed.size() + (waiting == null ? 0 : waiting.size());
     batchDeadline = clock.now().plus(bounded(elapsed.dividedBy(2)));

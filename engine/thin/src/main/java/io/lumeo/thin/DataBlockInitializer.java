@@ -38,10 +38,10 @@ final class DataBlockInitializer {
     long base = newBlock * blockBytes;
     long before = offset % blockBytes;
     long after = before + source.byteSize();
-    if (data instanceof ProvisioningDevice device && !originCovers(offset - before)) {
+    if (data instanceof BlockInitializingDevice device && !originCovers(offset - before)) {
       long origin =
           mapping == BlockMapping.HOLE
-              ? ProvisioningDevice.ZEROES
+              ? BlockInitializingDevice.ZEROES
               : BlockMapping.dataBlock(mapping);
       device.provision(newBlock, origin, before, source);
       return;

@@ -22,7 +22,7 @@ final class FreeSpaceManager {
 
   private final PoolState pool;
   private final PoolClock clock;
-  private final AutoExtender extender;
+  private final PoolAutoExtender extender;
 
   // All guarded by the metadata lock.
 
@@ -52,7 +52,7 @@ final class FreeSpaceManager {
   FreeSpaceManager(PoolState pool, PoolClock clock, DataExtender extender) {
     this.pool = pool;
     this.clock = clock;
-    this.extender = new AutoExtender(pool, clock, extender);
+    this.extender = new PoolAutoExtender(pool, clock, extender);
   }
 
   /// A writer that waits for space.

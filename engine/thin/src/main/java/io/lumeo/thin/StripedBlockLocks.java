@@ -26,16 +26,16 @@ final class StripedBlockLocks {
   }
 
   /// The stripe of one virtual block.
-  StampedLock of(ThinId device, long virtualBlock) {
+  StampedLock of(ThinDeviceId device, long virtualBlock) {
     return locks[window(device) + (int) (virtualBlock & (WINDOW - 1))];
   }
 
-  private static int window(ThinId device) {
+  private static int window(ThinDeviceId device) {
     return ((device.value() * 0x9E3779B9) >>> 28) * WINDOW;
   }
 
   /// Blocks all I/O to the devices until [WriteGuard#close].
-  WriteGuard lockDevices(Iterable<ThinId> devices) {
+  WriteGuard lockDevices(Iterable<ThinDeviceId> devices) {
     boolean[] windows = new boolean[WINDOWS];
     devices.forEach(device -> windows[window(device) / WINDOW] = true);
     return new WriteGuard(windows);

@@ -54,7 +54,7 @@ public final class ThinDevice implements BlockDevice {
     return pool == other;
   }
 
-  public ThinId id() {
+  public ThinDeviceId id() {
     return state.id;
   }
 

@@ -6,4 +6,4 @@ package io.lumeo.thin;
 /// @param creationTime the snapshot time when it was created
 /// @param snapshotTime the snapshot time when it last took part in a snapshot
 public record ThinDeviceDetails(
-    ThinId id, long mappedBlocks, long transactionId, int creationTime, int snapshotTime) {}
+    ThinDeviceId id, long mappedBlocks, long transactionId, int creationTime, int snapshotTime) {}

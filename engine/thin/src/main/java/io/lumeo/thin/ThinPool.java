@@ -310,7 +310,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.InvalidArgument if the size is negative or the origin is in this pool
   public ThinDevice openDevice(
-      ThinId id, long sizeBytes, boolean readOnly, @Nullable BlockDevice externalOrigin)
+      ThinDeviceId id, long sizeBytes, boolean readOnly, @Nullable BlockDevice externalOrigin)
       throws IOException {
     if (sizeBytes < 0) {
       throw new StorageException.InvalidArgument(
@@ -348,17 +348,17 @@ public final class ThinPool implements Closeable {
   }
 
   /// Limits how many data blocks the open handles of a device may map.
-  public void setQuota(ThinId id, long quotaBlocks) {
+  public void setQuota(ThinDeviceId id, long quotaBlocks) {
     changeSettings(id, device -> device.quotaBlocks = quotaBlocks);
   }
 
   /// Sets the size that the open handles of a device see.
-  public void setSize(ThinId id, long sizeBytes) {
+  public void setSize(ThinDeviceId id, long sizeBytes) {
     changeSettings(id, device -> device.resize(sizeBytes));
   }
 
   /// Does nothing if the device is not open.
-  void changeSettings(ThinId id, Consumer<ThinDeviceState> change) {
+  void changeSettings(ThinDeviceId id, Consumer<ThinDeviceState> change) {
     state.lock();
     try {
       var device = metadata().pinned(id);
@@ -378,7 +378,7 @@ public final class ThinPool implements Closeable {
   /// Creates an empty thin device. Durable after the next commit.
   ///
   /// @throws StorageException.AlreadyExists if the id is in use
-  public void createThin(ThinId id) throws IOException {
+  public void createThin(ThinDeviceId id) throws IOException {
     change(now -> now.createThin(id));
   }
 
@@ -386,12 +386,12 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the snapshot id is in use
-  public void createSnapshot(ThinId snapshot, ThinId origin) throws IOException {
+  public void createSnapshot(ThinDeviceId snapshot, ThinDeviceId origin) throws IOException {
     createSnapshots(List.of(new SnapshotPair(snapshot, origin)));
   }
 
   /// The id of a snapshot to create, and its origin.
-  public record SnapshotPair(ThinId snapshot, ThinId origin) {}
+  public record SnapshotPair(ThinDeviceId snapshot, ThinDeviceId origin) {}
 
   /// Snapshots several devices atomically, in one transaction and one tick of the snapshot clock.
   /// I/O to the origins pauses for a few tree inserts per device. Durable after the next commit.
@@ -413,11 +413,11 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
-  public void rollBack(ThinId target, ThinId source) throws IOException {
+  public void rollBack(ThinDeviceId target, ThinDeviceId source) throws IOException {
     rollBack(target, source, null, _ -> {});
   }
 
-  /// Like [#rollBack(ThinId, ThinId)], and atomically switches open handles to the size and
+  /// Like [#rollBack(ThinDeviceId, ThinDeviceId)], and atomically switches open handles to the size and
   /// external origin of the new content. Durable on return. If the commit fails, the content, size
   /// and origin are unchanged.
   ///
@@ -427,9 +427,9 @@ public final class ThinPool implements Closeable {
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
   public void rollBack(
-      ThinId target,
-      ThinId source,
-      @Nullable ThinId displaced,
+      ThinDeviceId target,
+      ThinDeviceId source,
+      @Nullable ThinDeviceId displaced,
       long sizeBytes,
       @Nullable BlockDevice externalOrigin)
       throws IOException {
@@ -448,7 +448,7 @@ public final class ThinPool implements Closeable {
   }
 
   private void rollBack(
-      ThinId target, ThinId source, @Nullable ThinId displaced, Consumer<ThinDeviceState> whenOpen)
+      ThinDeviceId target, ThinDeviceId source, @Nullable ThinDeviceId displaced, Consumer<ThinDeviceState> whenOpen)
       throws IOException {
     change(
         List.of(target, source),
@@ -470,7 +470,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is open
-  public void delete(ThinId id) throws IOException {
+  public void delete(ThinDeviceId id) throws IOException {
     try {
       commits.throttleDirtyMetadata();
       if (!tryDelete(id)) {
@@ -485,7 +485,7 @@ public final class ThinPool implements Closeable {
   }
 
   /// Returns false, with no effect, if there is not enough metadata space.
-  private boolean tryDelete(ThinId id) throws IOException {
+  private boolean tryDelete(ThinDeviceId id) throws IOException {
     state.lock();
     try {
       state.requireWritable();
@@ -509,7 +509,7 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.Busy if it is open
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
-  public boolean deleteIncrementally(ThinId id, PoolProgressMonitor progress) throws IOException {
+  public boolean deleteIncrementally(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     var device = underMetadataLock(now -> now.beginDeletion(id));
     try {
       if (!unmapExclusive(device, progress)) {
@@ -553,7 +553,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.Busy if the device is open
   /// @throws StorageException.ReadOnly if the pool is read-only
-  public void requireDeletable(ThinId id) throws IOException {
+  public void requireDeletable(ThinDeviceId id) throws IOException {
     state.lock();
     try {
       state.requireWritable();
@@ -602,7 +602,7 @@ public final class ThinPool implements Closeable {
   /// Returns whether the device exists.
   ///
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
-  public boolean exists(ThinId id) throws IOException {
+  public boolean exists(ThinDeviceId id) throws IOException {
     return underMetadataLock(now -> now.exists(id));
   }
 
@@ -621,7 +621,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
-  public ThinDeviceDetails details(ThinId id) throws IOException {
+  public ThinDeviceDetails details(ThinDeviceId id) throws IOException {
     return underMetadataLock(now -> now.device(id).details());
   }
 
@@ -629,7 +629,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
-  public long highestMappedBlock(ThinId id) throws IOException {
+  public long highestMappedBlock(ThinDeviceId id) throws IOException {
     return underMetadataLock(now -> now.highestMapped(now.device(id)));
   }
 
@@ -637,7 +637,7 @@ public final class ThinPool implements Closeable {
   /// the highest mapped sector.
   ///
   /// @throws StorageException.NotFound if the device does not exist
-  public String thinStatusLine(ThinId id) throws IOException {
+  public String thinStatusLine(ThinDeviceId id) throws IOException {
     if (state.mode() == PoolMode.FAIL) {
       return PoolMode.FAIL.kernelName();
     }
@@ -657,7 +657,7 @@ public final class ThinPool implements Closeable {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws InterruptedIOException if `progress` cancels the scan
-  public ThinDeviceUsage usage(ThinId id, PoolProgressMonitor progress) throws IOException {
+  public ThinDeviceUsage usage(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     long highest = highestMappedBlock(id);
     long exclusive = 0;
     for (long begin = 0; begin <= highest; begin += USAGE_STEP_BLOCKS) {
@@ -984,7 +984,7 @@ public final class ThinPool implements Closeable {
 
   /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
   /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
-  private void change(Collection<ThinId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
+  private void change(Collection<ThinDeviceId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
       throws IOException {
     state.requireChangeable();
     commits.throttleDirtyMetadata();
@@ -1081,7 +1081,7 @@ public final class ThinPool implements Closeable {
   /// Returns the shutdown record of a cleanly closed pool.
   ///
   /// @throws IOException if the metadata device cannot be read
-  public ShutdownRecord shutdownRecord() throws IOException {
+  public PoolShutdownRecord shutdownRecord() throws IOException {
     return metadata().shutdownRecord(state.metadataDevice);
   }
 

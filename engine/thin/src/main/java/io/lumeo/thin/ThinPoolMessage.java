@@ -7,11 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /// A message to the kernel's `thin-pool` target, as sent by `dmsetup message`.
 public sealed interface ThinPoolMessage {
-  record CreateThin(ThinId id) implements ThinPoolMessage {}
+  record CreateThin(ThinDeviceId id) implements ThinPoolMessage {}
 
-  record CreateSnapshot(ThinId id, ThinId origin) implements ThinPoolMessage {}
+  record CreateSnapshot(ThinDeviceId id, ThinDeviceId origin) implements ThinPoolMessage {}
 
-  record Delete(ThinId id) implements ThinPoolMessage {}
+  record Delete(ThinDeviceId id) implements ThinPoolMessage {}
 
   /// Both ids are unsigned 64-bit numbers, as in the kernel.
   record SetTransactionId(long current, long next) implements ThinPoolMessage {}
@@ -61,8 +61,8 @@ public sealed interface ThinPoolMessage {
     }
   }
 
-  private static ThinId id(List<String> tokens, int index, int count) throws StorageException {
-    return ThinId.of(number(tokens, index, count));
+  private static ThinDeviceId id(List<String> tokens, int index, int count) throws StorageException {
+    return ThinDeviceId.of(number(tokens, index, count));
   }
 
   private static long number(List<String> tokens, int index, int count) throws StorageException {

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 /// Tests writes that are in range when submitted, wait for space, and resume after the device has
 /// shrunk.
 class BlockedWriteResizeTest {
-  private static final ThinId DEVICE = new ThinId(1);
-  private static final ThinId SNAPSHOT = new ThinId(2);
+  private static final ThinDeviceId DEVICE = new ThinDeviceId(1);
+  private static final ThinDeviceId SNAPSHOT = new ThinDeviceId(2);
 
   /// An operation that shrinks the device.
   private interface Change {

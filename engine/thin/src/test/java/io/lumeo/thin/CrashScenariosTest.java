@@ -25,10 +25,10 @@ class CrashScenariosTest {
       scenario.crash(random);
       assertThat(scenario.pool().devices()).isEmpty();
       scenario.pool().message("create_thin 0");
-      scenario.pool().createThin(new ThinId(1));
+      scenario.pool().createThin(new ThinDeviceId(1));
       scenario.crash(random);
-      assertThat(scenario.pool().exists(new ThinId(0))).isTrue();
-      assertThat(scenario.pool().exists(new ThinId(1))).isFalse();
+      assertThat(scenario.pool().exists(new ThinDeviceId(0))).isTrue();
+      assertThat(scenario.pool().exists(new ThinDeviceId(1))).isFalse();
     }
   }
 
@@ -63,8 +63,8 @@ class CrashScenariosTest {
     var devices = new ThinDevice[threads];
     var durable = new AtomicInteger[threads];
     for (int i = 0; i < threads; i++) {
-      pool.createThin(new ThinId(i));
-      devices[i] = pool.openDevice(new ThinId(i), 32 * BLOCK, false, null);
+      pool.createThin(new ThinDeviceId(i));
+      devices[i] = pool.openDevice(new ThinDeviceId(i), 32 * BLOCK, false, null);
       durable[i] = new AtomicInteger();
     }
     pool.commit();
@@ -88,7 +88,7 @@ class CrashScenariosTest {
     try (var found =
         ThinPool.open(metadataLeft, dataLeft, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
       for (int i = 0; i < threads; i++) {
-        var device = found.openDevice(new ThinId(i), 32 * BLOCK, false, null);
+        var device = found.openDevice(new ThinDeviceId(i), 32 * BLOCK, false, null);
         for (int round = 1; round <= durable[i].get(); round++) {
           assertHolds(device, place(round), 3000, round);
         }

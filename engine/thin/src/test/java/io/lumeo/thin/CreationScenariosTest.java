@@ -29,7 +29,7 @@ class CreationScenariosTest {
   void aThousandEmptyThinDevicesAreCreatedAndFoundAgain() throws IOException {
     try (var scenario = new ThinPoolFixture(16 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
       for (int id = 0; id < 1000; id++) {
-        scenario.pool().createThin(new ThinId(id));
+        scenario.pool().createThin(new ThinDeviceId(id));
       }
       assertThat(scenario.pool().status().deviceCount()).isEqualTo(1000);
       assertThat(scenario.reopen().devices()).hasSize(1000);
@@ -41,9 +41,9 @@ class CreationScenariosTest {
   @DisplayName("lots-of-empty-snaps")
   void aThousandEmptySnapshotsAreCreated() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      scenario.pool().createThin(new ThinId(0));
+      scenario.pool().createThin(new ThinDeviceId(0));
       for (int id = 1; id <= 1000; id++) {
-        scenario.pool().createSnapshot(new ThinId(id), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(0));
       }
       assertThat(scenario.reopen().devices()).hasSize(1001);
       assertThat(scenario.pool().status().snapshotTime()).isEqualTo(1000);
@@ -58,7 +58,7 @@ class CreationScenariosTest {
         first.write(0, bytes(7, 4 * BLOCK));
       }
       for (int id = 1; id <= 1000; id++) {
-        scenario.pool().createSnapshot(new ThinId(id), new ThinId(id - 1));
+        scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(id - 1));
       }
       scenario.reopen();
       try (var last = scenario.device(1000, 4)) {
@@ -123,7 +123,7 @@ class CreationScenariosTest {
           Arrays.fill(expected, offset, offset + length, (byte) value);
         }
         if (step == 30) {
-          scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+          scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
           frozen = expected.clone();
         }
         assertThat(ThinPoolFixture.read(device)).isEqualTo(expected);
@@ -170,8 +170,8 @@ class CreationScenariosTest {
       ThinPool.format(metadata, data, GIB);
       try (var pool =
           ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
-        pool.createThin(new ThinId(0));
-        var device = pool.openDevice(new ThinId(0), 4 * GIB, false, null);
+        pool.createThin(new ThinDeviceId(0));
+        var device = pool.openDevice(new ThinDeviceId(0), 4 * GIB, false, null);
         device.write(2 * GIB - 3, bytes(5, 6));
         assertHolds(device, 2 * GIB - 3, 6, 5);
         assertHolds(device, 2 * GIB - 103, 100, 0);
@@ -179,7 +179,7 @@ class CreationScenariosTest {
         device.discard(GIB, GIB);
         assertHolds(device, 2 * GIB - 3, 3, 0);
         assertThat(pool.statusLine()).startsWith("0 ").contains(" 1/8 ");
-        assertThat(pool.thinStatusLine(new ThinId(0))).isEqualTo("2097152 6291455");
+        assertThat(pool.thinStatusLine(new ThinDeviceId(0))).isEqualTo("2097152 6291455");
       }
       ThinPoolFixture.checkConsistent(metadata);
     }
@@ -189,7 +189,7 @@ class CreationScenariosTest {
   @DisplayName("too-large-a-thin-id-fails")
   void anIdOf25BitsIsRefused() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      assertThatThrownBy(() -> ThinId.of(1 << 24))
+      assertThatThrownBy(() -> ThinDeviceId.of(1 << 24))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("24 bits");
       assertThatThrownBy(() -> scenario.pool().message("create_thin 16777216"))
@@ -202,10 +202,10 @@ class CreationScenariosTest {
   @DisplayName("largest-thin-id-succeeds")
   void theLargestIdWorks() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      var device = scenario.create(ThinId.MAX, 4);
+      var device = scenario.create(ThinDeviceId.MAX, 4);
       device.write(0, bytes(1, 100));
       scenario.reopen();
-      assertHolds(scenario.device(ThinId.MAX, 4), 0, 100, 1);
+      assertHolds(scenario.device(ThinDeviceId.MAX, 4), 0, 100, 1);
     }
   }
 
@@ -221,7 +221,7 @@ class CreationScenariosTest {
       ThinPool.format(enough, data, BLOCK);
       try (var pool = ThinPool.open(enough, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.message("create_thin 0");
-        pool.openDevice(new ThinId(0), BLOCK, false, null).write(0, bytes(1, 10));
+        pool.openDevice(new ThinDeviceId(0), BLOCK, false, null).write(0, bytes(1, 10));
       }
       ThinPoolFixture.checkConsistent(enough);
     }
@@ -279,10 +279,10 @@ class CreationScenariosTest {
   @Test
   void negativeSizeAndMissingDeviceAreRejected() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      scenario.pool().createThin(new ThinId(0));
-      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinId(0), -1, false, null))
+      scenario.pool().createThin(new ThinDeviceId(0));
+      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinDeviceId(0), -1, false, null))
           .isInstanceOf(StorageException.InvalidArgument.class);
-      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinId(1), BLOCK, false, null))
+      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinDeviceId(1), BLOCK, false, null))
           .isInstanceOf(StorageException.NotFound.class);
     }
   }

@@ -41,11 +41,11 @@ class DeletionScenariosTest {
       scenario.pool().commit();
       long used = scenario.pool().status().metadataUsedBlocks();
       for (int id = 0; id < 1000; id++) {
-        scenario.pool().createThin(new ThinId(id));
+        scenario.pool().createThin(new ThinDeviceId(id));
       }
       scenario.pool().commit();
       for (int id = 0; id < 1000; id++) {
-        scenario.pool().delete(new ThinId(id));
+        scenario.pool().delete(new ThinDeviceId(id));
       }
       scenario.pool().commit();
       assertThat(scenario.pool().devices()).isEmpty();
@@ -62,7 +62,7 @@ class DeletionScenariosTest {
           device.write((id % 4) * (long) BLOCK, bytes(1, 512));
         }
         if (id >= 100) {
-          scenario.pool().delete(new ThinId(id - 100));
+          scenario.pool().delete(new ThinDeviceId(id - 100));
         }
       }
       assertThat(scenario.pool().devices()).hasSize(100);
@@ -92,7 +92,7 @@ class DeletionScenariosTest {
   @DisplayName("delete-unknown-id-fails")
   void anUnknownIdCannotBeDeleted() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      assertThatThrownBy(() -> scenario.pool().delete(new ThinId(3)))
+      assertThatThrownBy(() -> scenario.pool().delete(new ThinDeviceId(3)))
           .isInstanceOf(StorageException.NotFound.class)
           .hasMessageContaining("thin device 3 does not exist");
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
@@ -106,14 +106,14 @@ class DeletionScenariosTest {
       var first = scenario.create(0, 4);
       var second = scenario.device(0, 4);
       for (var handle : new ThinDevice[] {first, second}) {
-        assertThatThrownBy(() -> scenario.pool().delete(new ThinId(0)))
+        assertThatThrownBy(() -> scenario.pool().delete(new ThinDeviceId(0)))
             .isInstanceOf(StorageException.Busy.class)
             .hasMessageContaining("thin device 0 is open");
         handle.close();
         handle.close();
       }
-      scenario.pool().delete(new ThinId(0));
-      assertThat(scenario.pool().exists(new ThinId(0))).isFalse();
+      scenario.pool().delete(new ThinDeviceId(0));
+      assertThat(scenario.pool().exists(new ThinDeviceId(0))).isFalse();
     }
   }
 
@@ -176,7 +176,7 @@ class DeletionScenariosTest {
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(1 << 20));
       var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
-      scenario.pool().delete(new ThinId(1));
+      scenario.pool().delete(new ThinDeviceId(1));
       assertThat(traffic.operations(Operation.READ)).isBetween(1L, 20L);
     }
   }

@@ -119,8 +119,8 @@ class DiscardScenariosTest {
   @Test
   void partialLastBlockCountsAsFullBlock() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      scenario.pool().createThin(new ThinId(0));
-      var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK + 5000, false, null);
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), 2 * BLOCK + 5000, false, null);
       device.write(0, bytes(1, 2 * BLOCK + 5000));
       device.discard(BLOCK, BLOCK + 5000);
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(1);
@@ -134,16 +134,16 @@ class DiscardScenariosTest {
   @ValueSource(strings = {"DISCARD", "MAY_PUNCH", "KEEP_ALLOCATED"})
   void writeAfterAConcurrentExtensionIsPreserved(String way) throws IOException {
     try (var scenario = new ThinPoolFixture(8)) {
-      scenario.pool().createThin(new ThinId(0));
+      scenario.pool().createThin(new ThinDeviceId(0));
       long before = 2 * BLOCK + 5000;
-      var device = scenario.pool().openDevice(new ThinId(0), before, false, null);
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), before, false, null);
       device.write(0, bytes(1, before));
       var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject(gate);
       try (var clearing = BackgroundTask.run(() -> clear(device, way, 100, before - 100))) {
         gate.awaitArrival();
         scenario.data.inject(DiskFault.NONE);
-        scenario.pool().changeSettings(new ThinId(0), state -> state.resize(3 * BLOCK));
+        scenario.pool().changeSettings(new ThinDeviceId(0), state -> state.resize(3 * BLOCK));
         device.write(before, bytes(7, BLOCK - 5000));
         gate.open();
         clearing.join();
@@ -231,8 +231,8 @@ class DiscardScenariosTest {
     try (var scenario = new ThinPoolFixture(4)) {
       var origin = scenario.create(0, 1);
       origin.write(0, bytes(1, BLOCK));
-      scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
-      scenario.pool().delete(new ThinId(1));
+      scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
+      scenario.pool().delete(new ThinDeviceId(1));
       scenario.pool().commit();
       origin.discard(100, 200);
       assertHolds(origin, 0, 100, 1);
@@ -326,9 +326,9 @@ class DiscardScenariosTest {
     int last = 16 * leaf;
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     try (var scenario = new ThinPoolFixture(64 * 4096, 2L * last, BLOCK, options)) {
-      scenario.pool().createThin(new ThinId(0));
+      scenario.pool().createThin(new ThinDeviceId(0));
       long size = (last + 1L) * BLOCK - 512;
-      var device = scenario.pool().openDevice(new ThinId(0), size, false, null);
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), size, false, null);
       for (int block = 0; block <= last; block++) {
         device.write((long) block * BLOCK, bytes(1, 512));
       }
@@ -369,8 +369,8 @@ class DiscardScenariosTest {
       assertThat(device.trimZeroes(PoolProgressMonitor.NONE)).isZero();
       assertHolds(device, 2 * BLOCK + 77, 1, 1);
       assertHolds(snapshot, 2 * BLOCK + 77, 1, 1);
-      assertThat(scenario.pool().details(new ThinId(0)).mappedBlocks()).isEqualTo(1);
-      assertThat(scenario.pool().details(new ThinId(1)).mappedBlocks()).isEqualTo(4);
+      assertThat(scenario.pool().details(new ThinDeviceId(0)).mappedBlocks()).isEqualTo(1);
+      assertThat(scenario.pool().details(new ThinDeviceId(1)).mappedBlocks()).isEqualTo(4);
       assertThatThrownBy(() -> snapshot.trimZeroes((done, total) -> false))
           .hasMessageContaining("stopped");
     }
@@ -379,8 +379,8 @@ class DiscardScenariosTest {
   @Test
   void aDiscardOfAReadOnlyHandleIsRefused() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
-      scenario.pool().createThin(new ThinId(0));
-      var device = scenario.pool().openDevice(new ThinId(0), BLOCK, true, null);
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), BLOCK, true, null);
       assertThat(device.isReadOnly()).isTrue();
       assertThatThrownBy(() -> device.discard(0, BLOCK))
           .isInstanceOf(StorageException.ReadOnly.class);
@@ -396,7 +396,7 @@ class DiscardScenariosTest {
       device.write(((1L << 24) - 1) * BLOCK, bytes(1, 10));
       device.discard(BLOCK, device.sizeBytes() - BLOCK);
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(1);
-      assertThat(scenario.pool().thinStatusLine(new ThinId(0))).isEqualTo("128 127");
+      assertThat(scenario.pool().thinStatusLine(new ThinDeviceId(0))).isEqualTo("128 127");
     }
   }
 }

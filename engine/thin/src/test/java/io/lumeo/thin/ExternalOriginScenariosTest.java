@@ -56,12 +56,12 @@ class ExternalOriginScenariosTest {
         var origin = new MemoryDevice(originBytes)) {
       origin.write(0, ThinPoolFixture.randomBytes(random, originBytes));
       byte[] through = Arrays.copyOf(ThinPoolFixture.read(origin), deviceBytes);
-      scenario.pool().createThin(new ThinId(0));
+      scenario.pool().createThin(new ThinDeviceId(0));
       var device =
           scenario
               .pool()
               .openDevice(
-                  new ThinId(0), deviceBytes, false, new ReadOnlyDevice(origin, "the origin"));
+                  new ThinDeviceId(0), deviceBytes, false, new ReadOnlyDevice(origin, "the origin"));
       byte[] expected = through.clone();
       assertThat(ThinPoolFixture.read(device)).isEqualTo(expected);
       for (int step = 0; step < 60; step++) {
@@ -98,8 +98,8 @@ class ExternalOriginScenariosTest {
     try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(2 * BLOCK)) {
       origin.write(0, bytes(1, 2 * BLOCK));
-      scenario.pool().createThin(new ThinId(0));
-      var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK, false, origin);
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), 2 * BLOCK, false, origin);
       assertThat(device.zeroesByPunching(0, BLOCK)).isFalse();
       device.write(100, bytes(2, 100));
       origin.write(0, bytes(9, 2 * BLOCK));
@@ -115,11 +115,11 @@ class ExternalOriginScenariosTest {
     try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(2 * BLOCK)) {
       origin.write(0, bytes(1, 2 * BLOCK));
-      scenario.pool().createThin(new ThinId(0));
-      var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK, false, origin);
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), 2 * BLOCK, false, origin);
       device.write(0, bytes(2, 10));
-      scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
-      var snapshot = scenario.pool().openDevice(new ThinId(1), 2 * BLOCK, false, origin);
+      scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
+      var snapshot = scenario.pool().openDevice(new ThinDeviceId(1), 2 * BLOCK, false, origin);
       device.write(BLOCK, bytes(3, 10));
       assertHolds(snapshot, 0, 10, 2);
       assertHolds(snapshot, 10, 2 * BLOCK - 10, 1);
@@ -133,8 +133,8 @@ class ExternalOriginScenariosTest {
   void aHoleOverAnOriginIsReportedAsDataThatNeedsSpaceToWrite() throws IOException {
     try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(BLOCK)) {
-      scenario.pool().createThin(new ThinId(0));
-      var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK, false, origin);
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var device = scenario.pool().openDevice(new ThinDeviceId(0), 2 * BLOCK, false, origin);
       device.write(BLOCK, bytes(1, BLOCK));
       var states = new ArrayList<ExtentState>();
       device.extents(
@@ -153,8 +153,8 @@ class ExternalOriginScenariosTest {
   void deviceOfTheSamePoolIsRejectedAsOrigin() throws IOException {
     try (var scenario = new ThinPoolFixture(8)) {
       BlockDevice inside = scenario.create(0, 2);
-      scenario.pool().createThin(new ThinId(1));
-      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinId(1), BLOCK, false, inside))
+      scenario.pool().createThin(new ThinDeviceId(1));
+      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinDeviceId(1), BLOCK, false, inside))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("same pool");
     }

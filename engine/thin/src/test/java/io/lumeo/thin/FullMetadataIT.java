@@ -60,7 +60,7 @@ class FullMetadataIT {
 
     void run() throws IOException {
       try (scenario) {
-        scenario.pool().createThin(new ThinId(nextId));
+        scenario.pool().createThin(new ThinDeviceId(nextId));
         model.put(nextId++, new HashMap<>());
         int inVain = 0;
         while (inVain < TIMEOUT) {
@@ -107,7 +107,7 @@ class FullMetadataIT {
     }
 
     private void snapshot(int origin) throws IOException {
-      scenario.pool().createSnapshot(new ThinId(nextId), new ThinId(origin));
+      scenario.pool().createSnapshot(new ThinDeviceId(nextId), new ThinDeviceId(origin));
       model.put(nextId++, new HashMap<>(model.get(origin)));
     }
 
@@ -188,7 +188,7 @@ class FullMetadataIT {
       boolean deletes = random.nextBoolean();
       for (var id : List.copyOf(model.keySet())) {
         if (deletes && model.size() > 1) {
-          scenario.pool().delete(new ThinId(id));
+          scenario.pool().delete(new ThinDeviceId(id));
           model.remove(id);
         } else {
           try (var device = scenario.device(id, VIRTUAL_BLOCKS)) {

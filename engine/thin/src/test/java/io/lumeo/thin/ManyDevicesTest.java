@@ -40,10 +40,10 @@ class ManyDevicesTest {
   void makeDevices() throws IOException {
     ThinPool.format(metadata, data, BLOCK);
     try (var pool = open()) {
-      pool.createThin(new ThinId(0));
+      pool.createThin(new ThinDeviceId(0));
       var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 1; id < DEVICES; id++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(0)));
       }
       pool.createSnapshots(pairs);
     }
@@ -68,7 +68,7 @@ class ManyDevicesTest {
           .isLessThan(DEVICES / MIN_DETAILS_PER_LEAF + OTHER_BLOCKS);
       long before = traffic.operations(Operation.READ);
 
-      pool.openDevice(new ThinId(77_777), 4 * BLOCK, false, null).write(0, bytes(1, 10));
+      pool.openDevice(new ThinDeviceId(77_777), 4 * BLOCK, false, null).write(0, bytes(1, 10));
 
       assertThat(traffic.operations(Operation.READ) - before).isLessThan(20);
     }
@@ -90,7 +90,7 @@ class ManyDevicesTest {
       long before = heapBytes();
       var handles = new ArrayList<ThinDevice>();
       for (int id = 0; id < DEVICES; id++) {
-        handles.add(pool.openDevice(new ThinId(id), 4 * BLOCK, false, null));
+        handles.add(pool.openDevice(new ThinDeviceId(id), 4 * BLOCK, false, null));
       }
       handles.get(5).write(0, bytes(1, 10));
       assertThat(heapBytes() - before).isGreaterThan(FEW_BYTES);
@@ -98,7 +98,7 @@ class ManyDevicesTest {
       handles.forEach(ThinDevice::close);
       handles.clear();
       handles.trimToSize();
-      pool.createSnapshot(new ThinId(DEVICES), new ThinId(5));
+      pool.createSnapshot(new ThinDeviceId(DEVICES), new ThinDeviceId(5));
       pool.commit();
 
       assertThat(heapBytes() - before).isLessThan(2 * CACHE_BYTES + FEW_BYTES);

@@ -2,8 +2,8 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.persistentdata.BlockChecksum;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockChecksum;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -98,26 +98,26 @@ public final class MetadataImage {
   }
 
   public void setU32(long block, long offset, int value) {
-    var kind = BlockChecksum.kindOf(block(block));
+    var kind = MetadataBlockChecksum.kindOf(block(block));
     bytes.set(U32, block * BLOCK + offset, value);
     seal(block, kind);
   }
 
   public void setU64(long block, long offset, long value) {
-    var kind = BlockChecksum.kindOf(block(block));
+    var kind = MetadataBlockChecksum.kindOf(block(block));
     bytes.set(U64, block * BLOCK + offset, value);
     seal(block, kind);
   }
 
   /// Fills bytes of a block and recomputes its checksum.
   public void fill(long block, long offset, long length, byte value) {
-    var kind = BlockChecksum.kindOf(block(block));
+    var kind = MetadataBlockChecksum.kindOf(block(block));
     bytes.asSlice(block * BLOCK + offset, length).fill(value);
     seal(block, kind);
   }
 
-  private void seal(long block, BlockKind kind) {
-    BlockChecksum.seal(block(block), block, kind);
+  private void seal(long block, MetadataBlockKind kind) {
+    MetadataBlockChecksum.seal(block(block), block, kind);
   }
 
   /// Returns the offset of an entry's value in a node.

@@ -184,7 +184,7 @@ class MetadataResizeScenariosTest {
         device.write(block * (long) BLOCK, bytes(1, 512));
       }
     }
-    scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+    scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
     try (var device = scenario.device(0, blocks)) {
       device.write(20_000L * BLOCK, bytes(2, 512));
     }
@@ -196,7 +196,7 @@ class MetadataResizeScenariosTest {
   private static void createUntilRefused(ThinPool pool, int firstId) throws IOException {
     for (int id = firstId; ; id++) {
       try {
-        pool.createThin(new ThinId(id));
+        pool.createThin(new ThinDeviceId(id));
       } catch (StorageException.OutOfSpace full) {
         assertThat(full).hasMessageContaining("not have enough free metadata blocks");
         return;
@@ -208,13 +208,13 @@ class MetadataResizeScenariosTest {
   void largeDeviceIsDeletedIncrementallyWhenMetadataIsLow() throws IOException {
     try (var scenario = wideAndFull(40_000)) {
       var pool = scenario.pool();
-      assertThat(pool.metadata().canAllocate(pool.metadata().blocksToDelete(new ThinId(1))))
+      assertThat(pool.metadata().canAllocate(pool.metadata().blocksToDelete(new ThinDeviceId(1))))
           .isFalse();
       assertThat(pool.status().mode()).isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
 
-      pool.delete(new ThinId(1));
+      pool.delete(new ThinDeviceId(1));
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(40_000);
-      pool.delete(new ThinId(0));
+      pool.delete(new ThinDeviceId(0));
 
       assertThat(scenario.usedBlocksAfterCommit()).isZero();
       assertThat(pool.status().mode()).isEqualTo(PoolMode.WRITE);
@@ -232,7 +232,7 @@ class MetadataResizeScenariosTest {
           assertCanBeDeleted(scenario.metadata.crash(random), scenario.data.crash(random));
         }
       });
-      scenario.pool().delete(new ThinId(1));
+      scenario.pool().delete(new ThinDeviceId(1));
       scenario.pool().commit();
       scenario.metadata.inject(DiskFault.NONE);
       assertThat(crashes[0]).isGreaterThan(2);
@@ -243,8 +243,8 @@ class MetadataResizeScenariosTest {
       throws IOException {
     ThinPoolFixture.checkConsistent(metadata);
     try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
-      if (pool.exists(new ThinId(1))) {
-        pool.delete(new ThinId(1));
+      if (pool.exists(new ThinDeviceId(1))) {
+        pool.delete(new ThinDeviceId(1));
       }
       pool.commit();
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(40_000);
@@ -258,18 +258,18 @@ class MetadataResizeScenariosTest {
       var pool = scenario.pool();
       var gate = new DiskOperationGate(Operation.FLUSH);
       scenario.metadata.inject(gate);
-      try (var deletion = BackgroundTask.run(() -> pool.delete(new ThinId(1)))) {
+      try (var deletion = BackgroundTask.run(() -> pool.delete(new ThinDeviceId(1)))) {
         gate.awaitArrival();
         for (var refused :
             new BackgroundTask.Work[] {
               () -> scenario.device(1, 8),
-              () -> pool.delete(new ThinId(1)),
+              () -> pool.delete(new ThinDeviceId(1)),
               () ->
                   pool.metadata()
                       .createSnapshots(
                           List.of(
-                              new ThinPool.SnapshotPair(new ThinId(ThinId.MAX), new ThinId(1)))),
-              () -> pool.metadata().rollBack(new ThinId(0), new ThinId(1), null)
+                              new ThinPool.SnapshotPair(new ThinDeviceId(ThinDeviceId.MAX), new ThinDeviceId(1)))),
+              () -> pool.metadata().rollBack(new ThinDeviceId(0), new ThinDeviceId(1), null)
             }) {
           assertThatThrownBy(refused::run)
               .isInstanceOf(StorageException.Busy.class)
@@ -278,7 +278,7 @@ class MetadataResizeScenariosTest {
         gate.open();
         deletion.join();
       }
-      assertThat(pool.exists(new ThinId(1))).isFalse();
+      assertThat(pool.exists(new ThinDeviceId(1))).isFalse();
     }
   }
 
@@ -289,7 +289,7 @@ class MetadataResizeScenariosTest {
       var options = PoolOptions.DEFAULT;
       try (var scenario = new ThinPoolFixture(blocks[0] * 4096, blocks[1], BLOCK, options)) {
         scenario.create(0, 8).write(0, bytes(1, BLOCK));
-        scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
         createUntilRefused(scenario.pool(), 2);
 
         assertThat(scenario.events)
@@ -309,7 +309,7 @@ class MetadataResizeScenariosTest {
   void updateRetriesWhileACommitCanFreeSpace() throws IOException {
     try (var scenario = new ThinPoolFixture(1 << 20, 4_096, BLOCK, PoolOptions.DEFAULT)) {
       var pool = scenario.pool();
-      pool.createThin(new ThinId(0));
+      pool.createThin(new ThinDeviceId(0));
       var others = new ArrayList<ThinDevice>();
       for (int id = 1; id <= 8; id++) {
         var other = scenario.create(id, 8);
@@ -349,7 +349,7 @@ class MetadataResizeScenariosTest {
     var pairs = new ArrayList<ThinPool.SnapshotPair>();
     do {
       for (int i = 0; i < 42; i++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinId(100 + pairs.size()), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(100 + pairs.size()), new ThinDeviceId(0)));
       }
     } while (hasSpace(pool, pairs));
     return List.copyOf(pairs.subList(0, pairs.size() - 2 * 42));
@@ -402,20 +402,20 @@ class MetadataResizeScenariosTest {
         try {
           switch (random.nextInt(12)) {
             case 0 -> {
-              scenario.pool().createThin(new ThinId(nextId));
+              scenario.pool().createThin(new ThinDeviceId(nextId));
               devices.add(nextId++);
             }
             case 1, 2 -> {
               if (!devices.isEmpty()) {
                 int origin = devices.get(random.nextInt(devices.size()));
-                scenario.pool().createSnapshot(new ThinId(nextId), new ThinId(origin));
+                scenario.pool().createSnapshot(new ThinDeviceId(nextId), new ThinDeviceId(origin));
                 devices.add(nextId++);
               }
             }
             case 3 -> {
               if (devices.size() > 3) {
                 Integer id = devices.get(random.nextInt(devices.size()));
-                scenario.pool().delete(new ThinId(id));
+                scenario.pool().delete(new ThinDeviceId(id));
                 devices.removeIf(id::equals);
               }
             }
@@ -445,7 +445,7 @@ class MetadataResizeScenariosTest {
       scenario.pool().commit();
       scenario.checkConsistent();
       scenario.pool().extendMetadata(8 << 20);
-      scenario.pool().createThin(new ThinId(nextId));
+      scenario.pool().createThin(new ThinDeviceId(nextId));
     }
   }
 }

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeValueType;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.PoolMetadata;
@@ -148,7 +148,7 @@ class MetadataSnapshotScenariosTest {
     var transaction = TransactionManager.open(scenario.metadata, live.metadataMap(), 1 << 20);
     var held =
         Superblock.read(
-            transaction.read(live.heldRoot(), BlockKind.SUPERBLOCK), live.heldRoot(), false);
+            transaction.read(live.heldRoot(), MetadataBlockKind.SUPERBLOCK), live.heldRoot(), false);
     var trees = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
     var devices = new TreeMap<Integer, Map<Long, Long>>();
     trees.forEach(
@@ -187,9 +187,9 @@ class MetadataSnapshotScenariosTest {
         try {
           for (int round = 0; round < 60; round++) {
             scenario.pool().message("reserve_metadata_snap");
-            scenario.pool().createSnapshot(new ThinId(10), new ThinId(round % 2));
+            scenario.pool().createSnapshot(new ThinDeviceId(10), new ThinDeviceId(round % 2));
             scenario.pool().message("release_metadata_snap");
-            scenario.pool().delete(new ThinId(10));
+            scenario.pool().delete(new ThinDeviceId(10));
           }
         } finally {
           stop.set(true);

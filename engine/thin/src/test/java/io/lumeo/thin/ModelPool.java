@@ -32,20 +32,20 @@ public final class ModelPool {
   public final List<String> log = new ArrayList<>();
 
   /// The content of each device now.
-  private final Map<ThinId, long[]> devices = new TreeMap<>();
+  private final Map<ThinDeviceId, long[]> devices = new TreeMap<>();
 
   /// For each page, the values it had since the last durable moment: any of them may be found after
   /// a crash.
-  private final Map<ThinId, List<Set<Long>>> possible = new HashMap<>();
+  private final Map<ThinDeviceId, List<Set<Long>>> possible = new HashMap<>();
 
   /// The sets of devices there were since the last durable moment.
-  private final List<Set<ThinId>> possibleDevices = new ArrayList<>();
+  private final List<Set<ThinDeviceId>> possibleDevices = new ArrayList<>();
 
   /// The content of devices that were never written after creation: snapshots must be
   /// bit-identical.
-  private final Map<ThinId, long[]> untouched = new HashMap<>();
+  private final Map<ThinDeviceId, long[]> untouched = new HashMap<>();
 
-  private final Map<ThinId, ThinDevice> open = new HashMap<>();
+  private final Map<ThinDeviceId, ThinDevice> open = new HashMap<>();
   private ThinPool pool;
   private int nextId;
   private long nextValue = 1;
@@ -83,7 +83,7 @@ public final class ModelPool {
         status.metadataTotalBlocks());
   }
 
-  Map<ThinId, long[]> content() {
+  Map<ThinDeviceId, long[]> content() {
     return devices;
   }
 
@@ -189,11 +189,11 @@ public final class ModelPool {
     possibleFacts.add(after);
   }
 
-  private ThinId any() {
+  private ThinDeviceId any() {
     return List.copyOf(devices.keySet()).get(random.nextInt(devices.size()));
   }
 
-  private ThinDevice device(ThinId id) throws IOException {
+  private ThinDevice device(ThinDeviceId id) throws IOException {
     var device = open.get(id);
     if (device == null) {
       device = pool.openDevice(id, deviceBytes, false, null);
@@ -203,7 +203,7 @@ public final class ModelPool {
   }
 
   private void create() throws IOException {
-    var id = new ThinId(nextId++);
+    var id = new ThinDeviceId(nextId++);
     log.add("create " + id);
     devices.put(id, new long[pages]);
     possible.put(id, pagesOf(new long[pages]));
@@ -238,7 +238,7 @@ public final class ModelPool {
     }
   }
 
-  private void write(ThinId id, int first, MemorySegment bytes, boolean through)
+  private void write(ThinDeviceId id, int first, MemorySegment bytes, boolean through)
       throws IOException {
     if (through) {
       device(id).writeThrough(first * strideBytes, bytes);
@@ -249,14 +249,14 @@ public final class ModelPool {
   }
 
   /// Records that these pages and their device are durable; other pages need not be.
-  private void writtenThrough(ThinId id, int first, int length) {
+  private void writtenThrough(ThinDeviceId id, int first, int length) {
     possibleDevices.removeIf(ids -> !ids.contains(id));
     for (int page = first; page < first + length; page++) {
       possible.get(id).set(page, new HashSet<>(Set.of(devices.get(id)[page])));
     }
   }
 
-  private void set(ThinId id, int first, int length, long value) {
+  private void set(ThinDeviceId id, int first, int length, long value) {
     untouched.remove(id);
     for (int page = first; page < first + length; page++) {
       devices.get(id)[page] = value;
@@ -297,7 +297,7 @@ public final class ModelPool {
 
   /// A discard leaves its edges as they are in blocks that are shared, which the model does not
   /// know of.
-  private void syncDiscardEdges(ThinId id, int first, int length, long[] before)
+  private void syncDiscardEdges(ThinDeviceId id, int first, int length, long[] before)
       throws IOException {
     long[] found = read(device(id));
     long[] now = devices.get(id);
@@ -320,7 +320,7 @@ public final class ModelPool {
     var pairs = new ArrayList<ThinPool.SnapshotPair>();
     for (int i = 0; i < count; i++) {
       var origin = any();
-      var id = new ThinId(nextId++);
+      var id = new ThinDeviceId(nextId++);
       log.add("snapshot %s of %s".formatted(id, origin));
       pairs.add(new ThinPool.SnapshotPair(id, origin));
       devices.put(id, devices.get(origin).clone());
@@ -381,7 +381,7 @@ public final class ModelPool {
     }
   }
 
-  private void checkDevice(ThinId id, long[] expected, String what) throws IOException {
+  private void checkDevice(ThinDeviceId id, long[] expected, String what) throws IOException {
     assertThat(read(device(id))).as(what).containsExactly(expected);
   }
 
@@ -415,7 +415,7 @@ public final class ModelPool {
   /// model, so many crashes can be checked from one point.
   public void checkAfterCrash(ThinPool found) throws IOException {
     assertThat(possibleFacts).contains(factsOf(found));
-    var ids = new HashSet<ThinId>();
+    var ids = new HashSet<ThinDeviceId>();
     found.devices().forEach(details -> ids.add(details.id()));
     assertThat(possibleDevices).as("the devices found").contains(ids);
     for (var id : ids) {
@@ -425,7 +425,7 @@ public final class ModelPool {
     }
   }
 
-  private void checkAfterCrash(ThinId id, MemorySegment bytes) {
+  private void checkAfterCrash(ThinDeviceId id, MemorySegment bytes) {
     long[] exact = untouched.get(id);
     for (int page = 0; page < pages; page++) {
       var allowed = exact != null ? Set.of(exact[page]) : possible.get(id).get(page);

@@ -182,8 +182,8 @@ class OutOfDataSpaceScenariosTest {
         var data = new MemoryDevice(BLOCK)) {
       ThinPool.format(metadata, data, BLOCK);
       try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, clock)) {
-        pool.createThin(new ThinId(0));
-        var device = pool.openDevice(new ThinId(0), 8 * BLOCK, false, null);
+        pool.createThin(new ThinDeviceId(0));
+        var device = pool.openDevice(new ThinDeviceId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, BLOCK));
         for (int block = 1; block <= 2; block++) {
           long offset = (long) block * BLOCK;
@@ -495,13 +495,13 @@ class OutOfDataSpaceScenariosTest {
           .hasMessageContaining("quota of 262144 bytes");
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
       device.write(0, bytes(2, 4 * BLOCK));
-      scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+      scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
       device.write(0, bytes(3, 4 * BLOCK));
       device.discard(0, BLOCK);
       device.write(5 * BLOCK, bytes(1, 1));
       limit(scenario, device, Long.MAX_VALUE);
       device.write(6 * BLOCK, bytes(1, BLOCK));
-      assertThat(scenario.pool().details(new ThinId(0)).mappedBlocks()).isEqualTo(5);
+      assertThat(scenario.pool().details(new ThinDeviceId(0)).mappedBlocks()).isEqualTo(5);
     }
   }
 
@@ -521,7 +521,7 @@ class OutOfDataSpaceScenariosTest {
         gate.open();
         first.join();
       }
-      assertThat(scenario.pool().details(new ThinId(0)).mappedBlocks()).isEqualTo(2);
+      assertThat(scenario.pool().details(new ThinDeviceId(0)).mappedBlocks()).isEqualTo(2);
       scenario.data.inject(DiskFault.atNth(Operation.WRITE, 1));
       device.discard(0, BLOCK);
       assertThatThrownBy(() -> device.write(3 * BLOCK, bytes(1, BLOCK)))
@@ -618,7 +618,7 @@ class OutOfDataSpaceScenariosTest {
           wakeByAChange(scenario, change, writer);
         }
         assertThat(tries).hasValue(1);
-        scenario.clock.advance(AutoExtender.INITIAL_BACKOFF);
+        scenario.clock.advance(PoolAutoExtender.INITIAL_BACKOFF);
         awaitTries(tries, 2);
         awaitParked(writer);
         scenario.clock.advance(Duration.ofMinutes(2));
@@ -628,7 +628,7 @@ class OutOfDataSpaceScenariosTest {
             .containsExactly(new PoolEvent.ExtensionFailed("the disk below is full"));
 
         scenario.data.inject(DiskFault.NONE);
-        scenario.clock.advance(AutoExtender.MAX_BACKOFF);
+        scenario.clock.advance(PoolAutoExtender.MAX_BACKOFF);
         writer.join();
       }
       assertHolds(device, 0, BLOCK, 2);
@@ -718,7 +718,7 @@ class OutOfDataSpaceScenariosTest {
           .addListener(event -> {
             if (event instanceof PoolEvent.DataLow) {
               try {
-                scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+                scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
                 scenario.pool().extendData(32 * BLOCK);
                 ThinPoolFixture.read(device);
               } catch (IOException e) {
@@ -729,7 +729,7 @@ class OutOfDataSpaceScenariosTest {
           });
       device.write(0, bytes(1, 16 * BLOCK));
       assertHolds(device, 0, 16 * BLOCK, 1);
-      assertThat(scenario.pool().exists(new ThinId(1))).isTrue();
+      assertThat(scenario.pool().exists(new ThinDeviceId(1))).isTrue();
       assertThat(scenario.pool().status().dataTotalBlocks()).isEqualTo(32);
     }
   }

@@ -39,7 +39,7 @@ class PoolCommitTest {
     try (var scenario = new ThinPoolFixture(LARGE_METADATA_BYTES, 8, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 8);
       for (int id = 1; dirtyBlocks(scenario) <= CommitCoordinator.HARD_DIRTY_LIMIT; id++) {
-        scenario.pool().createThin(new ThinId(id));
+        scenario.pool().createThin(new ThinDeviceId(id));
       }
       device.write(0, bytes(1, BLOCK));
       assertThat(dirtyBlocks(scenario)).isLessThan(100);
@@ -303,7 +303,7 @@ class PoolCommitTest {
           gate.awaitArrival();
           device.write(BLOCK, bytes(2, 10 * BLOCK));
           device.discard(5 * BLOCK, BLOCK);
-          scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+          scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
           device.write(BLOCK, bytes(3, BLOCK));
           assertHolds(device, BLOCK, BLOCK, 3);
           assertThat(flush.isDone()).isFalse();
@@ -332,7 +332,7 @@ class PoolCommitTest {
       scenario.metadata.inject(gate);
       try (var holder =
           BackgroundTask.run(
-              () -> scenario.pool().usage(new ThinId(0), PoolProgressMonitor.NONE))) {
+              () -> scenario.pool().usage(new ThinDeviceId(0), PoolProgressMonitor.NONE))) {
         gate.awaitArrival();
         assertThat(holder.isDone()).isFalse();
         try (var io =
@@ -441,14 +441,14 @@ class PoolCommitTest {
         gate.awaitArrival();
         try (var close = BackgroundTask.run(device::close)) {
           awaitBlocked(close);
-          assertThatThrownBy(() -> scenario.pool().delete(new ThinId(0)))
+          assertThatThrownBy(() -> scenario.pool().delete(new ThinDeviceId(0)))
               .isInstanceOf(StorageException.Busy.class);
           gate.open();
           write.join();
           close.join();
         }
       }
-      scenario.pool().delete(new ThinId(0));
+      scenario.pool().delete(new ThinDeviceId(0));
       assertThat(scenario.usedBlocksAfterCommit()).isZero();
     }
   }
@@ -463,7 +463,7 @@ class PoolCommitTest {
     scenario.pool().close();
     scenario.pool().close();
     assertRefused(open, "the pool is closed");
-    assertThatThrownBy(() -> scenario.pool().createThin(new ThinId(1)))
+    assertThatThrownBy(() -> scenario.pool().createThin(new ThinDeviceId(1)))
         .isInstanceOf(StorageException.Failed.class);
     assertThatThrownBy(() -> scenario.device(0, 64)).isInstanceOf(StorageException.Failed.class);
     assertThatThrownBy(() -> scenario.pool().commit()).isInstanceOf(StorageException.Failed.class);
@@ -508,8 +508,8 @@ class PoolCommitTest {
       ThinPool.format(metadata, data, BLOCK);
       try (var pool =
           ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
-        pool.createThin(new ThinId(0));
-        var device = pool.openDevice(new ThinId(0), 8 * BLOCK, false, null);
+        pool.createThin(new ThinDeviceId(0));
+        var device = pool.openDevice(new ThinDeviceId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, 2 * BLOCK));
         device.write(BLOCK - 5, bytes(2, 10));
         var target = bytes(9, 20);
@@ -518,8 +518,8 @@ class PoolCommitTest {
         assertThat(device.tryRead(4 * BLOCK - 10, target)).isTrue();
         assertThat(target.mismatch(bytes(0, 20))).isEqualTo(-1);
 
-        pool.createThin(new ThinId(1));
-        var over = pool.openDevice(new ThinId(1), 8 * BLOCK, false, new MemoryDevice(8 * BLOCK));
+        pool.createThin(new ThinDeviceId(1));
+        var over = pool.openDevice(new ThinDeviceId(1), 8 * BLOCK, false, new MemoryDevice(8 * BLOCK));
         over.write(0, bytes(3, BLOCK));
         assertThat(over.tryRead(0, target)).isTrue();
         assertThat(over.tryRead(BLOCK, target)).as("a hole shows a file").isFalse();

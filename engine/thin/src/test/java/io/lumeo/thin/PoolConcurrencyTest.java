@@ -22,8 +22,8 @@ class PoolConcurrencyTest {
   private static final int PAGES = BLOCKS * (BLOCK / PAGE);
   private static final int THREADS = 4;
   private static final int STEPS = 1500;
-  private static final ThinId ORIGIN = new ThinId(0);
-  private static final ThinId CLONE = new ThinId(1);
+  private static final ThinDeviceId ORIGIN = new ThinDeviceId(0);
+  private static final ThinDeviceId CLONE = new ThinDeviceId(1);
 
   @SeededTest(seeds = 1, nightly = 3)
   void concurrentWritesPersistAndSnapshotsAreStable(Random random) throws IOException {
@@ -140,7 +140,7 @@ class PoolConcurrencyTest {
 
     void verify(ThinPool found) throws IOException {
       for (int which = 0; which < 2; which++) {
-        try (var device = found.openDevice(new ThinId(which), (long) PAGES * PAGE, true, null)) {
+        try (var device = found.openDevice(new ThinDeviceId(which), (long) PAGES * PAGE, true, null)) {
           for (int page = own; page < PAGES; page += THREADS) {
             verify(device, expected[which], page);
           }
@@ -157,13 +157,13 @@ class PoolConcurrencyTest {
 
     /// Snapshots of both devices, and of snapshots: stable, written, discarded, deleted.
     void snapshots() throws IOException {
-      var kept = new ArrayList<ThinId>();
+      var kept = new ArrayList<ThinDeviceId>();
       for (int id = firstId; !stop.get(); id = firstId + (id + 1) % 90) {
-        var snapshot = new ThinId(id);
+        var snapshot = new ThinDeviceId(id);
         if (kept.remove(snapshot)) {
           pool.delete(snapshot);
         }
-        pool.createSnapshot(snapshot, new ThinId(random.nextInt(2)));
+        pool.createSnapshot(snapshot, new ThinDeviceId(random.nextInt(2)));
         kept.add(snapshot);
         try (var device = pool.openDevice(snapshot, (long) PAGES * PAGE, false, null)) {
           int at = random.nextInt(BLOCKS - 20) * BLOCK;
@@ -183,11 +183,11 @@ class PoolConcurrencyTest {
 
     /// Repeatedly rolls a device back to one source or the other.
     void rollsBack() throws IOException {
-      var own = new ThinId(firstId);
+      var own = new ThinDeviceId(firstId);
       pool.createThin(own);
       try (var device = pool.openDevice(own, (long) PAGES * PAGE, false, null)) {
         while (!stop.get()) {
-          pool.rollBack(own, new ThinId(random.nextInt(2)));
+          pool.rollBack(own, new ThinDeviceId(random.nextInt(2)));
           long offset = (long) random.nextInt(BLOCKS) * BLOCK;
           byte[] first = ThinPoolFixture.read(device, offset, BLOCK);
           assertThat(Arrays.equals(ThinPoolFixture.read(device, offset, BLOCK), first)).isTrue();

@@ -64,14 +64,14 @@ class PoolStatusTest {
       assertThat(pool.statusLine())
           .matches("0 \\d+/1024 0/64 - rw discard_passdown queue_if_no_space - 256");
       var device = scenario.create(5, 16);
-      assertThat(pool.thinStatusLine(new ThinId(5))).isEqualTo("0 -");
+      assertThat(pool.thinStatusLine(new ThinDeviceId(5))).isEqualTo("0 -");
       device.write(3 * BLOCK, bytes(1, 1));
       device.write(7 * BLOCK, bytes(1, 1));
-      assertThat(pool.thinStatusLine(new ThinId(5))).isEqualTo("256 1023");
+      assertThat(pool.thinStatusLine(new ThinDeviceId(5))).isEqualTo("256 1023");
       pool.message("set_transaction_id 0 1");
       pool.message("reserve_metadata_snap");
       assertThat(pool.statusLine()).matches("1 \\d+/1024 2/64 \\d+ rw .*");
-      assertThatThrownBy(() -> pool.thinStatusLine(new ThinId(6)))
+      assertThatThrownBy(() -> pool.thinStatusLine(new ThinDeviceId(6)))
           .isInstanceOf(StorageException.NotFound.class);
     }
   }
@@ -95,7 +95,7 @@ class PoolStatusTest {
       scenario.crash(new Random(3));
       assertThat(scenario.pool().devices())
           .extracting(ThinDeviceDetails::id)
-          .containsExactly(new ThinId(0), new ThinId(1));
+          .containsExactly(new ThinDeviceId(0), new ThinDeviceId(1));
       assertThat(scenario.pool().status().transactionId()).isEqualTo(1);
       assertThat(scenario.pool().status().heldRoot()).isNull();
     }

@@ -37,7 +37,7 @@ class ReadOnlyScenariosTest {
       assertHolds(device, 2 * BLOCK, 2 * BLOCK, 0);
       assertThat(device.isReadOnly()).isTrue();
       assertThat(scenario.pool().statusLine()).contains(" ro ").contains(" - ");
-      assertThat(scenario.pool().thinStatusLine(new ThinId(0))).isEqualTo("256 255");
+      assertThat(scenario.pool().thinStatusLine(new ThinDeviceId(0))).isEqualTo("256 255");
       assertThat(scenario.pool().devices()).hasSize(1);
     }
   }
@@ -56,7 +56,7 @@ class ReadOnlyScenariosTest {
             () -> device.trimZeroes(PoolProgressMonitor.NONE),
             () -> scenario.pool().message("create_thin 1"),
             () -> scenario.pool().message("delete 0"),
-            () -> scenario.pool().rollBack(new ThinId(0), new ThinId(0)),
+            () -> scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(0)),
             () -> scenario.pool().extendData(32 * BLOCK),
             () -> scenario.pool().extendMetadata(64 << 20)
           }) {
@@ -95,7 +95,7 @@ class ReadOnlyScenariosTest {
   void aReadOnlyHandleOfAWritablePoolReadsOnly() throws IOException {
     try (var scenario = new ThinPoolFixture(16)) {
       var writable = scenario.create(0, 4);
-      var readOnly = scenario.pool().openDevice(new ThinId(0), 4 * BLOCK, true, null);
+      var readOnly = scenario.pool().openDevice(new ThinDeviceId(0), 4 * BLOCK, true, null);
       writable.write(0, bytes(3, BLOCK));
       assertHolds(readOnly, 0, BLOCK, 3);
       assertThatThrownBy(() -> readOnly.write(0, bytes(1, 1)))

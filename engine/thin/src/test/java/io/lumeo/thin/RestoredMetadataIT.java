@@ -83,12 +83,12 @@ class RestoredMetadataIT {
     try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var data = new NullDataDevice(100_000 * BLOCK_BYTES);
         var pool = ThinPool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
-      try (var thin = pool.openDevice(new ThinId(changed), 1000 * BLOCK_BYTES, false, null)) {
+      try (var thin = pool.openDevice(new ThinDeviceId(changed), 1000 * BLOCK_BYTES, false, null)) {
         thin.write(7 * BLOCK_BYTES, MemorySegment.ofArray(new byte[512]));
         thin.write(999 * BLOCK_BYTES, MemorySegment.ofArray(new byte[512]));
       }
-      pool.createSnapshot(new ThinId(4_000_000), new ThinId(changed));
-      pool.delete(new ThinId(deleted));
+      pool.createSnapshot(new ThinDeviceId(4_000_000), new ThinDeviceId(changed));
+      pool.delete(new ThinDeviceId(deleted));
     }
   }
 
@@ -208,7 +208,7 @@ class RestoredMetadataIT {
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(302);
       pool.extendData(2000 * BLOCK_BYTES);
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(302);
-      try (var thin = pool.openDevice(new ThinId(1), 3000 * BLOCK_BYTES, false, null)) {
+      try (var thin = pool.openDevice(new ThinDeviceId(1), 3000 * BLOCK_BYTES, false, null)) {
         for (long block = 1000; block < 2698; block++) {
           thin.write(block * BLOCK_BYTES, MemorySegment.ofArray(new byte[512]));
         }

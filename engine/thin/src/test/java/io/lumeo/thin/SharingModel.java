@@ -57,7 +57,7 @@ public final class SharingModel {
 
   /// The expected content of a metadata snapshot, regardless of later changes.
   private record MetadataSnapshot(
-      SortedMap<ThinId, Device> devices, int time, long transactionId) {}
+      SortedMap<ThinDeviceId, Device> devices, int time, long transactionId) {}
 
   final List<String> log = new ArrayList<>();
 
@@ -68,9 +68,9 @@ public final class SharingModel {
   /// Virtual blocks in a device at most: small ones break sharing, large ones have deep trees.
   private final int deviceBlocks;
 
-  private final Map<ThinId, ThinDevice> open = new HashMap<>();
+  private final Map<ThinDeviceId, ThinDevice> open = new HashMap<>();
   private ThinPool pool;
-  private SortedMap<ThinId, Device> devices = new TreeMap<>();
+  private SortedMap<ThinDeviceId, Device> devices = new TreeMap<>();
   private int time;
   private long transactionId;
   private @Nullable MetadataSnapshot held;
@@ -165,17 +165,17 @@ public final class SharingModel {
     }
   }
 
-  private ThinId any() {
+  private ThinDeviceId any() {
     return List.copyOf(devices.keySet()).get(random.nextInt(devices.size()));
   }
 
-  private ThinId newId() {
+  private ThinDeviceId newId() {
     // Ids far apart and near each other.
     nextId += random.nextInt(4) == 0 ? 1 + random.nextInt(100_000) : 1;
-    return new ThinId(nextId);
+    return new ThinDeviceId(nextId);
   }
 
-  private ThinDevice device(ThinId id) throws IOException {
+  private ThinDevice device(ThinDeviceId id) throws IOException {
     var device = open.get(id);
     if (device == null) {
       device = pool.openDevice(id, devices.get(id).blocks() * BLOCK_BYTES, false, null);
@@ -316,8 +316,8 @@ public final class SharingModel {
     }
   }
 
-  private static SortedMap<ThinId, Device> copyOf(SortedMap<ThinId, Device> devices) {
-    var copy = new TreeMap<ThinId, Device>();
+  private static SortedMap<ThinDeviceId, Device> copyOf(SortedMap<ThinDeviceId, Device> devices) {
+    var copy = new TreeMap<ThinDeviceId, Device>();
     devices.forEach((id, device) -> copy.put(id, device.copy()));
     return copy;
   }
@@ -421,9 +421,9 @@ public final class SharingModel {
   }
 
   /// Returns how many data blocks they map.
-  private static long checkDevices(ThinDump dump, SortedMap<ThinId, Device> devices) {
+  private static long checkDevices(ThinDump dump, SortedMap<ThinDeviceId, Device> devices) {
     assertThat(dump.devices().keySet())
-        .containsExactlyElementsOf(devices.keySet().stream().map(ThinId::value).toList());
+        .containsExactlyElementsOf(devices.keySet().stream().map(ThinDeviceId::value).toList());
     var contentOf = new HashMap<Long, Long>();
     var dataBlockOf = new HashMap<Long, Long>();
     devices.forEach((id, device) -> {
@@ -439,7 +439,7 @@ public final class SharingModel {
     return contentOf.size();
   }
 
-  private static void checkDetails(ThinId id, Device device, ThinDump.Device found) {
+  private static void checkDetails(ThinDeviceId id, Device device, ThinDump.Device found) {
     assertThat(found.mappings().keySet())
         .as("what device %s maps", id)
         .isEqualTo(device.content().keySet());
@@ -452,7 +452,7 @@ public final class SharingModel {
   }
 
   private static void checkSharing(
-      ThinId id,
+      ThinDeviceId id,
       long virtualBlock,
       long content,
       long mapping,

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.persistentdata.BlockChecksum;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockChecksum;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import io.lumeo.thin.volume.PoolFiles;
@@ -38,16 +38,16 @@ public class SnapshotClockTest {
       var device = scenario.device(0, 4);
       pool.createSnapshots(
           List.of(
-              new ThinPool.SnapshotPair(new ThinId(1), new ThinId(0)),
-              new ThinPool.SnapshotPair(new ThinId(2), new ThinId(0))));
+              new ThinPool.SnapshotPair(new ThinDeviceId(1), new ThinDeviceId(0)),
+              new ThinPool.SnapshotPair(new ThinDeviceId(2), new ThinDeviceId(0))));
       device.write(0, bytes(2, BLOCK));
-      pool.createSnapshot(new ThinId(3), new ThinId(0));
+      pool.createSnapshot(new ThinDeviceId(3), new ThinDeviceId(0));
       device.write(0, bytes(3, BLOCK));
       assertThat(pool.status().snapshotTicksLeft()).isZero();
-      assertThatThrownBy(() -> pool.createSnapshot(new ThinId(4), new ThinId(0)))
+      assertThatThrownBy(() -> pool.createSnapshot(new ThinDeviceId(4), new ThinDeviceId(0)))
           .isInstanceOf(StorageException.Unsupported.class)
           .hasMessageContaining("exhausted after 16777215 snapshots");
-      assertThatThrownBy(() -> pool.rollBack(new ThinId(0), new ThinId(1)))
+      assertThatThrownBy(() -> pool.rollBack(new ThinDeviceId(0), new ThinDeviceId(1)))
           .isInstanceOf(StorageException.Unsupported.class);
       assertThat(pool.status().mode()).isEqualTo(PoolMode.WRITE);
       device.write(BLOCK, bytes(4, BLOCK));
@@ -71,7 +71,7 @@ public class SnapshotClockTest {
     metadata.read(0, superblock);
     superblock.set(
         ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN), TIME_OFFSET, time);
-    BlockChecksum.seal(superblock, 0, BlockKind.SUPERBLOCK);
+    MetadataBlockChecksum.seal(superblock, 0, MetadataBlockKind.SUPERBLOCK);
     metadata.write(0, superblock);
     metadata.flush();
   }

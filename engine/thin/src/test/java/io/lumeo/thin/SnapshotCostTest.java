@@ -51,7 +51,7 @@ class SnapshotCostTest {
       }
       var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 1; id <= snapshots; id++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(0)));
       }
       if (!pairs.isEmpty()) {
         scenario.pool().createSnapshots(pairs);
@@ -62,7 +62,7 @@ class SnapshotCostTest {
       scenario.metadata.inject(traffic);
       scenario.data.inject(dataTraffic);
 
-      pool.createSnapshot(new ThinId(snapshots + 1), new ThinId(0));
+      pool.createSnapshot(new ThinDeviceId(snapshots + 1), new ThinDeviceId(0));
       pool.commit();
 
       scenario.metadata.inject(DiskFault.NONE);

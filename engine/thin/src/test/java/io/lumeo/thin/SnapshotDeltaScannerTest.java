@@ -51,16 +51,16 @@ class SnapshotDeltaScannerTest {
         var origin = new MemoryDevice(originBytes)) {
       origin.write(0, ThinPoolFixture.randomBytes(random, originBytes));
       var copies = new ArrayList<SnapshotContent>();
-      scenario.pool().createThin(new ThinId(0));
-      var volume = scenario.pool().openDevice(new ThinId(0), size(random), false, origin(origin));
+      scenario.pool().createThin(new ThinDeviceId(0));
+      var volume = scenario.pool().openDevice(new ThinDeviceId(0), size(random), false, origin(origin));
       for (int id = 1; id < 12; id++) {
         for (int i = random.nextInt(4); i >= 0; i--) {
           change(scenario.pool(), volume, random);
         }
-        scenario.pool().createSnapshot(new ThinId(id), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(0));
         scenario.pool().commit();
         var snapshot =
-            scenario.pool().openDevice(new ThinId(id), volume.sizeBytes(), true, origin(origin));
+            scenario.pool().openDevice(new ThinDeviceId(id), volume.sizeBytes(), true, origin(origin));
         var base = copies.isEmpty() ? null : copies.get(random.nextInt(copies.size()));
         var copy = applyDelta(base, snapshot, random);
         assertThat(copy).isEqualTo(ThinPoolFixture.read(snapshot));
@@ -144,10 +144,10 @@ class SnapshotDeltaScannerTest {
         for (long block = 0; block < blocks; block++) {
           device.write(block * BLOCK, bytes(1, 512));
         }
-        scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
         device.write(17_000L * BLOCK, bytes(2, 512));
         device.discard(30_000L * BLOCK, BLOCK);
-        scenario.pool().createSnapshot(new ThinId(2), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(2), new ThinDeviceId(0));
       }
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(1 << 20));
       try (var older = scenario.device(1, blocks);

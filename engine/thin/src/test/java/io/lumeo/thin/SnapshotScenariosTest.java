@@ -37,10 +37,10 @@ class SnapshotScenariosTest {
       origin.write(0, bytes(2, BLOCK));
       snapshot.write(BLOCK, bytes(3, BLOCK));
       assertThat(scenario.usedBlocks()).isEqualTo(18);
-      var usage = scenario.pool().usage(new ThinId(1), PoolProgressMonitor.NONE);
+      var usage = scenario.pool().usage(new ThinDeviceId(1), PoolProgressMonitor.NONE);
       assertThat(usage).isEqualTo(new ThinDeviceUsage(16 * BLOCK, 2 * BLOCK, 14 * BLOCK));
       snapshot.close();
-      scenario.pool().delete(new ThinId(1));
+      scenario.pool().delete(new ThinDeviceId(1));
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(16);
     }
   }
@@ -52,7 +52,7 @@ class SnapshotScenariosTest {
       var origin = scenario.create(0, 2);
       for (int id = 1; id <= 100; id++) {
         origin.write(0, bytes(id, BLOCK));
-        scenario.pool().createSnapshot(new ThinId(id), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(0));
       }
       scenario.reopen();
       for (int id = 1; id <= 100; id++) {
@@ -126,7 +126,7 @@ class SnapshotScenariosTest {
       assertThat(counts.count(0)).isEqualTo(301);
       assertThat(counts.allocatedCount()).isEqualTo(8 + 300);
       for (int id = 300; id > 0; id -= 2) {
-        scenario.pool().delete(new ThinId(id));
+        scenario.pool().delete(new ThinDeviceId(id));
       }
       scenario.pool().commit();
       scenario.checkConsistent();
@@ -151,7 +151,7 @@ class SnapshotScenariosTest {
           expected[block] = 1 + random.nextInt(120);
           origin.write(block * (long) BLOCK + 512, bytes(expected[block], 512));
         }
-        scenario.pool().createSnapshot(new ThinId(id), new ThinId(0));
+        scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(0));
         moments.add(expected.clone());
         if (random.nextInt(5) == 0) {
           scenario.pool().commit();
@@ -183,8 +183,8 @@ class SnapshotScenariosTest {
       assertThatThrownBy(() ->
               pool.createSnapshots(
                   List.of(
-                      new ThinPool.SnapshotPair(new ThinId(2), new ThinId(0)),
-                      new ThinPool.SnapshotPair(new ThinId(2), new ThinId(1)))))
+                      new ThinPool.SnapshotPair(new ThinDeviceId(2), new ThinDeviceId(0)),
+                      new ThinPool.SnapshotPair(new ThinDeviceId(2), new ThinDeviceId(1)))))
           .isInstanceOf(StorageException.AlreadyExists.class)
           .hasMessageContaining("twice");
       assertThatThrownBy(() -> pool.message("create_snap 5 4"))
@@ -305,8 +305,8 @@ class SnapshotScenariosTest {
     try (var scenario = new ThinPoolFixture(16)) {
       var origin = scenario.create(0, 4);
       origin.write(0, bytes(1, 4 * BLOCK));
-      scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
-      scenario.pool().delete(new ThinId(1));
+      scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
+      scenario.pool().delete(new ThinDeviceId(1));
       scenario.pool().commit();
       var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
@@ -323,11 +323,11 @@ class SnapshotScenariosTest {
       try (var origin = scenario.create(0, 4)) {
         origin.write(0, bytes(7, 4 * BLOCK));
       }
-      scenario.pool().createThin(new ThinId(1));
+      scenario.pool().createThin(new ThinDeviceId(1));
       scenario.pool().commit();
       var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 10; id < 5010; id++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(id % 2)));
       }
       var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
@@ -354,9 +354,9 @@ class SnapshotScenariosTest {
           .pool()
           .createSnapshots(
               List.of(
-                  new ThinPool.SnapshotPair(new ThinId(1), new ThinId(0)),
-                  new ThinPool.SnapshotPair(new ThinId(2), new ThinId(1)),
-                  new ThinPool.SnapshotPair(new ThinId(3), new ThinId(2))));
+                  new ThinPool.SnapshotPair(new ThinDeviceId(1), new ThinDeviceId(0)),
+                  new ThinPool.SnapshotPair(new ThinDeviceId(2), new ThinDeviceId(1)),
+                  new ThinPool.SnapshotPair(new ThinDeviceId(3), new ThinDeviceId(2))));
       var devices = new ArrayList<ThinDevice>();
       for (int id = 0; id < 4; id++) {
         devices.add(scenario.device(id, 4));
@@ -375,7 +375,7 @@ class SnapshotScenariosTest {
       scenario.pool().message("create_thin 0");
       var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 1; id <= 50_000; id++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(0)));
       }
       assertThatThrownBy(() -> scenario.pool().createSnapshots(pairs))
           .isInstanceOf(StorageException.OutOfSpace.class);
@@ -395,14 +395,14 @@ class SnapshotScenariosTest {
       var snapshot = scenario.snapshot(1, 0, 4);
       origin.write(0, bytes(2, 4 * BLOCK));
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(8);
-      scenario.pool().rollBack(new ThinId(0), new ThinId(1));
+      scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(1));
       assertHolds(origin, 0, 4 * BLOCK, 1);
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(4);
       origin.write(0, bytes(3, BLOCK));
       assertHolds(snapshot, 0, BLOCK, 1);
-      scenario.pool().rollBack(new ThinId(1), new ThinId(1));
+      scenario.pool().rollBack(new ThinDeviceId(1), new ThinDeviceId(1));
       assertHolds(snapshot, 0, 4 * BLOCK, 1);
-      assertThatThrownBy(() -> scenario.pool().rollBack(new ThinId(0), new ThinId(9)))
+      assertThatThrownBy(() -> scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(9)))
           .isInstanceOf(StorageException.NotFound.class);
     }
   }

@@ -136,14 +136,14 @@ class ThinPoolCrashTest {
       throws IOException {
     found.extendMetadata(metadata.sizeBytes() + METADATA_BYTES);
     found.extendData(data.sizeBytes() + 32 * BLOCK_BYTES);
-    var id = new ThinId(ThinId.MAX - 1);
+    var id = new ThinDeviceId(ThinDeviceId.MAX - 1);
     var devices = found.devices();
     if (devices.isEmpty()) {
       found.createThin(id);
     } else {
       found.createSnapshot(id, devices.getFirst().id());
     }
-    var snapshot = new ThinId(ThinId.MAX);
+    var snapshot = new ThinDeviceId(ThinDeviceId.MAX);
     try (var device = found.openDevice(id, 10 * BLOCK_BYTES, false, null)) {
       device.write(0, ThinPoolFixture.bytes(1, 10 * BLOCK_BYTES));
       found.createSnapshot(snapshot, id);

@@ -51,9 +51,9 @@ public final class ApiRoute {
   final Map<String, Map<String, String>> queries = new TreeMap<>();
 
   /// The request and response body types, and the success status.
-  private BodyType requestBody = new BodyType.NoBody();
+  private HttpBodyType requestBody = new HttpBodyType.NoBody();
 
-  private BodyType responseBody = new BodyType.NoBody();
+  private HttpBodyType responseBody = new HttpBodyType.NoBody();
   int status = 204;
 
   /// The response type of a dry run, if it differs.
@@ -68,7 +68,7 @@ public final class ApiRoute {
     /// Handles a call. It may block, and runs concurrently with others.
     ///
     /// @throws Exception becomes an [ErrorResponse], with the code of a
-    ///   [io.lumeo.problem.ProblemSource]
+    ///   [io.lumeo.problem.ProblemDescribingException]
     ApiResponse handle(RequestContext call) throws Exception;
   }
 
@@ -126,11 +126,11 @@ public final class ApiRoute {
     return versionFields;
   }
 
-  public BodyType requestBody() {
+  public HttpBodyType requestBody() {
     return requestBody;
   }
 
-  public BodyType responseBody() {
+  public HttpBodyType responseBody() {
     return responseBody;
   }
 
@@ -212,19 +212,19 @@ public final class ApiRoute {
     return queryParam("limit", "integer").queryParam("after", "string");
   }
 
-  public ApiRoute consumes(BodyType body) {
+  public ApiRoute consumes(HttpBodyType body) {
     requestBody = body;
     return this;
   }
 
-  public ApiRoute produces(BodyType body) {
+  public ApiRoute produces(HttpBodyType body) {
     responseBody = body;
     status = 200;
     return this;
   }
 
   /// Like [#produces], with status 201.
-  public ApiRoute creates(BodyType body) {
+  public ApiRoute creates(HttpBodyType body) {
     responseBody = body;
     status = 201;
     return this;

@@ -2,7 +2,7 @@ package io.lumeo.http;
 
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.util.List;
@@ -45,9 +45,9 @@ public record ErrorResponse(
   /// Converts a failure. The text of internal errors is not shown: it belongs in the log.
   public static ErrorResponse of(Throwable failure) {
     return switch (failure) {
-      case ProblemSource known -> of(known.problem());
+      case ProblemDescribingException known -> of(known.problem());
 
-      case IOException e -> of(ProblemSource.problemOf(e));
+      case IOException e -> of(ProblemDescribingException.problemOf(e));
       default -> of(ProblemCode.INTERNAL, "internal server error; see the server's log");
     };
   }

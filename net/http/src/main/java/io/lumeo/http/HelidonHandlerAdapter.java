@@ -14,7 +14,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.http1.Http1ConnectionListener;
 import io.helidon.webserver.http1.Http1LoggingConnectionListener;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ record HelidonHandlerAdapter(
         new HttpConnectionLimiter.Endpoints(
             received.localPeer().address(), received.remotePeer().address());
     try (var _ = MDC.putCloseable("request", id);
-        var exchange = new ServerExchange(connections, endpoints)) {
+        var exchange = new HttpServerExchange(connections, endpoints)) {
       var progressHead =
           ApiResponse.streaming(JsonProgressStream.MEDIA_TYPE, ApiResponse.BodyWriter.EMPTY)
               .withSecurityHeaders();
@@ -85,7 +85,7 @@ record HelidonHandlerAdapter(
         throw new CloseConnectionException("this was the last response");
       }
     } catch (IOException | UncheckedIOException e) {
-      var isServerError = e instanceof ProblemSource && ErrorResponse.of(e).status() >= 500;
+      var isServerError = e instanceof ProblemDescribingException && ErrorResponse.of(e).status() >= 500;
       LOG.log(
           isServerError ? Level.WARNING : Level.DEBUG,
           "the response to " + id + " is incomplete",
@@ -100,7 +100,7 @@ record HelidonHandlerAdapter(
   }
 
   private HttpServerRequest request(
-      String id, ServerRequest received, JsonProgressStream lines, ServerExchange exchange) {
+      String id, ServerRequest received, JsonProgressStream lines, HttpServerExchange exchange) {
     if (!(received.remotePeer().address() instanceof InetSocketAddress peer)) {
       throw new CloseConnectionException("the connection was closed by a connection limit");
     }

@@ -2,11 +2,11 @@ package io.lumeo.http;
 
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import java.io.IOException;
 
 /// A failure of a request, which is sent as an [ErrorResponse].
-public sealed class HttpProblemException extends IOException implements ProblemSource
+public sealed class HttpProblemException extends IOException implements ProblemDescribingException
     permits HttpRequestBody.TruncatedException {
   private static final long serialVersionUID = 1;
 
@@ -42,7 +42,7 @@ public sealed class HttpProblemException extends IOException implements ProblemS
 
   /// Wraps a handler's checked exception, which keeps its problem code and becomes the cause.
   public static HttpProblemException of(Exception failure) {
-    var wrapped = new HttpProblemException(ProblemSource.problemOf(failure), "", "");
+    var wrapped = new HttpProblemException(ProblemDescribingException.problemOf(failure), "", "");
     wrapped.initCause(failure);
     return wrapped;
   }

@@ -32,7 +32,7 @@ public final class HttpRequestBody extends InputStream implements RequestContext
 
   private final ServerRequest request;
   private final DataReader connection;
-  private final ServerExchange exchange;
+  private final HttpServerExchange exchange;
   private final boolean chunked;
   private @Nullable InputStream stream;
   private @Nullable HttpProblemException failure;
@@ -44,7 +44,7 @@ public final class HttpRequestBody extends InputStream implements RequestContext
 
   private boolean ended;
 
-  HttpRequestBody(ServerRequest request, DataReader connection, ServerExchange exchange) {
+  HttpRequestBody(ServerRequest request, DataReader connection, HttpServerExchange exchange) {
     this.request = request;
     this.connection = connection;
     this.exchange = exchange;

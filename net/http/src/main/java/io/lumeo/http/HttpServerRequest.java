@@ -23,7 +23,7 @@ public record HttpServerRequest(
     Map<String, String> fields,
     HttpRequestBody body,
     ProgressListener progress,
-    ServerExchange exchange) {
+    HttpServerExchange exchange) {
   /// A random request id.
   public static String newId() {
     return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());

@@ -82,7 +82,7 @@ public final class OpenApiGenerator {
     if (!parameters.isEmpty()) {
       operation.put("parameters", parameters);
     }
-    if (!(route.requestBody() instanceof BodyType.NoBody)) {
+    if (!(route.requestBody() instanceof HttpBodyType.NoBody)) {
       operation.put(
           "requestBody", Map.of("required", true, "content", content(route.requestBody())));
     }
@@ -111,27 +111,27 @@ public final class OpenApiGenerator {
     return parameters;
   }
 
-  private Map<String, Object> response(String description, BodyType shape) {
-    return shape instanceof BodyType.NoBody
+  private Map<String, Object> response(String description, HttpBodyType shape) {
+    return shape instanceof HttpBodyType.NoBody
         ? Map.of("description", description)
         : Map.of("description", description, "content", content(shape));
   }
 
   private Map<String, Object> withDryRun(ApiRoute route, Class<?> dryRunType) {
-    if (route.status == 200 && route.responseBody() instanceof BodyType.JsonObject(var done)) {
+    if (route.status == 200 && route.responseBody() instanceof HttpBodyType.JsonObject(var done)) {
       var either = Map.of("oneOf", List.of(schema(done), schema(dryRunType)));
       return Map.of("description", "Success, or the dry-run result", "content", json(either));
     }
-    return response("Dry-run result", BodyType.one(dryRunType));
+    return response("Dry-run result", HttpBodyType.one(dryRunType));
   }
 
-  private Map<String, Object> content(BodyType shape) {
+  private Map<String, Object> content(HttpBodyType shape) {
     return switch (shape) {
-      case BodyType.NoBody() -> Map.of();
-      case BodyType.RawBody(var mediaType) -> Map.of(mediaType, Map.of());
-      case BodyType.JsonObject(var type) -> json(schema(type));
-      case BodyType.JsonArray(var type) -> json(array(schema(type)));
-      case BodyType.JsonObjectOrArray(var type) ->
+      case HttpBodyType.NoBody() -> Map.of();
+      case HttpBodyType.RawBody(var mediaType) -> Map.of(mediaType, Map.of());
+      case HttpBodyType.JsonObject(var type) -> json(schema(type));
+      case HttpBodyType.JsonArray(var type) -> json(array(schema(type)));
+      case HttpBodyType.JsonObjectOrArray(var type) ->
           json(Map.of("oneOf", List.of(schema(type), array(schema(type)))));
     };
   }

@@ -70,8 +70,8 @@ class HttpConnectionLimiterTest {
     assertThat(channel.isOpen()).isFalse();
   }
 
-  private ServerExchange exchange(SocketChannel channel) throws IOException {
-    return new ServerExchange(
+  private HttpServerExchange exchange(SocketChannel channel) throws IOException {
+    return new HttpServerExchange(
         limits,
         new HttpConnectionLimiter.Endpoints(channel.getLocalAddress(), channel.getRemoteAddress()));
   }

@@ -11,7 +11,7 @@ import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -34,7 +34,7 @@ class LargeRequestsTest {
   private static final long LONGEST = 0xffff_ffffL;
   private static final int MAX_DESCRIPTORS = 8192;
   private static final int EINVAL = 22;
-  private static final ThinId VOLUME = new ThinId(0);
+  private static final ThinDeviceId VOLUME = new ThinDeviceId(0);
 
   private ThinPool pool;
   private NbdServerFixture server;

@@ -12,7 +12,7 @@ import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.server.NativeBufferPool;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.nbd.server.NbdServerFixture;
-import io.lumeo.nbd.server.NbdServerResources;
+import io.lumeo.nbd.server.NbdServerContext;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
@@ -384,14 +384,14 @@ class NbdLimitsTest {
 
   @Test
   void excessConnectionsWorkWithSmallBuffers() throws Exception {
-    long firstOnes = NbdServerResources.LARGE_STREAMS_BYTES / (2 * large());
+    long firstOnes = NbdServerContext.LARGE_STREAMS_BYTES / (2 * large());
     try (var server = NbdServerFixture.of(new MemoryDevice(4 * MIB))) {
       var clients = new ArrayList<RawNbdClient>();
       for (int i = 0; i <= firstOnes; i++) {
         clients.add(server.simple());
         assertServed(clients.getLast()); // so it has its buffers
       }
-      long small = NativeBufferPool.sizeBytes(NbdServerResources.SMALL_STREAM_BYTES);
+      long small = NativeBufferPool.sizeBytes(NbdServerContext.SMALL_STREAM_BYTES);
       assertThat(server.server.statistics().bufferBytes())
           .isEqualTo(firstOnes * 2 * large() + 2 * small);
       for (int length : new int[] {512, 65536, 70_000, MIB}) {
@@ -410,7 +410,7 @@ class NbdLimitsTest {
   }
 
   private static long large() {
-    return NativeBufferPool.sizeBytes(NbdServerResources.LARGE_STREAM_BYTES);
+    return NativeBufferPool.sizeBytes(NbdServerContext.LARGE_STREAM_BYTES);
   }
 
   @Test

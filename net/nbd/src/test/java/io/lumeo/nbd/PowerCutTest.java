@@ -11,7 +11,7 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -32,7 +32,7 @@ class PowerCutTest {
   private static final int SIZE = 4 << 20;
   private static final int BLOCK = 64 << 10;
   private static final int CRASHES = 40;
-  private static final ThinId VOLUME = new ThinId(0);
+  private static final ThinDeviceId VOLUME = new ThinDeviceId(0);
 
   /// A request that changes bytes. None starts or ends at a data block's border.
   enum Request {
@@ -136,7 +136,7 @@ class PowerCutTest {
   @EnumSource
   void fuaRequestSurvivesInSharedBlocks(Request request) throws IOException {
     fill();
-    var snapshot = new ThinId(1);
+    var snapshot = new ThinDeviceId(1);
     pool.createSnapshot(snapshot, VOLUME);
     pool.commit();
 
@@ -218,7 +218,7 @@ class PowerCutTest {
   }
 
   /// Returns a device's content after a simulated power failure.
-  private byte[] afterACrash(ThinId id) throws IOException {
+  private byte[] afterACrash(ThinDeviceId id) throws IOException {
     byte[] found = new byte[SIZE];
     try (var reopened =
             ThinPool.open(

@@ -3,8 +3,8 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.nbd.protocol.NbdRequestLayout;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
-import io.lumeo.nbd.protocol.SimpleReplyLayout;
+import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdSimpleReplyLayout;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
@@ -31,32 +31,32 @@ class WireLayoutTest {
 
   @Test
   void simpleReplyMatchesTheProtocol() {
-    SimpleReplyLayout.write(segment, 3, 28, 0x0102030405060708L);
+    NbdSimpleReplyLayout.write(segment, 3, 28, 0x0102030405060708L);
 
-    assertThat(hex(3, SimpleReplyLayout.BYTES))
+    assertThat(hex(3, NbdSimpleReplyLayout.BYTES))
         .isEqualTo("67446698" + "0000001c" + "0102030405060708");
-    assertThat(SimpleReplyLayout.error(segment, 3)).isEqualTo(28);
-    assertThat(SimpleReplyLayout.cookie(segment, 3)).isEqualTo(0x0102030405060708L);
+    assertThat(NbdSimpleReplyLayout.error(segment, 3)).isEqualTo(28);
+    assertThat(NbdSimpleReplyLayout.cookie(segment, 3)).isEqualTo(0x0102030405060708L);
   }
 
   @Test
   void dataChunkMatchesTheProtocol() {
-    ReplyChunkLayout.writeDataPrefix(segment, 0, 1, 7, 0x2000, 4096);
+    NbdReplyChunkLayout.writeDataPrefix(segment, 0, 1, 7, 0x2000, 4096);
 
-    assertThat(hex(0, ReplyChunkLayout.DATA_PREFIX_BYTES))
+    assertThat(hex(0, NbdReplyChunkLayout.DATA_PREFIX_BYTES))
         .isEqualTo(
             "668e33ef" + "0001" + "0001" + "0000000000000007" + "00001008" + "0000000000002000");
-    assertThat(ReplyChunkLayout.flags(segment, 0)).isEqualTo(1);
-    assertThat(ReplyChunkLayout.type(segment, 0)).isEqualTo(1);
-    assertThat(ReplyChunkLayout.cookie(segment, 0)).isEqualTo(7);
-    assertThat(ReplyChunkLayout.lengthBytes(segment, 0)).isEqualTo(4104);
+    assertThat(NbdReplyChunkLayout.flags(segment, 0)).isEqualTo(1);
+    assertThat(NbdReplyChunkLayout.type(segment, 0)).isEqualTo(1);
+    assertThat(NbdReplyChunkLayout.cookie(segment, 0)).isEqualTo(7);
+    assertThat(NbdReplyChunkLayout.lengthBytes(segment, 0)).isEqualTo(4104);
   }
 
   @Test
   void holeChunkMatchesTheProtocol() {
-    ReplyChunkLayout.writeHole(segment, 0, 0, 7, 0x2000, 0xfffff000L);
+    NbdReplyChunkLayout.writeHole(segment, 0, 0, 7, 0x2000, 0xfffff000L);
 
-    assertThat(hex(0, ReplyChunkLayout.HOLE_BYTES))
+    assertThat(hex(0, NbdReplyChunkLayout.HOLE_BYTES))
         .isEqualTo(
             "668e33ef"
                 + "0000"
@@ -69,9 +69,9 @@ class WireLayoutTest {
 
   @Test
   void errorChunkMatchesTheProtocol() {
-    ReplyChunkLayout.writeErrorPrefix(segment, 0, 1, 7, 22, 3);
+    NbdReplyChunkLayout.writeErrorPrefix(segment, 0, 1, 7, 22, 3);
 
-    assertThat(hex(0, ReplyChunkLayout.ERROR_PREFIX_BYTES))
+    assertThat(hex(0, NbdReplyChunkLayout.ERROR_PREFIX_BYTES))
         .isEqualTo(
             "668e33ef" + "0001" + "8001" + "0000000000000007" + "00000009" + "00000016" + "0003");
   }

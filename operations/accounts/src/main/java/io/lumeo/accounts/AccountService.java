@@ -6,7 +6,7 @@ import io.lumeo.http.SecretGenerator;
 import io.lumeo.http.TokenScope;
 import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,15 +56,15 @@ public final class AccountService {
   /// The accounts in a state file that is open for writing. New passwords are hashed with the cost
   /// that the system property `lumeo.passwordCost` names: 4 to 31, by default 11.
   ///
-  /// @throws StateException also if the property is no such number
+  /// @throws StateDatabaseException also if the property is no such number
   public static AccountService open(StateDatabase database, InstantSource clock)
-      throws StateException {
+      throws StateDatabaseException {
     return open(database, clock, PasswordHasher.cost(System.getProperty("lumeo.passwordCost")));
   }
 
   /// @param cost of hashing a password
   static AccountService open(StateDatabase database, InstantSource clock, int cost)
-      throws StateException {
+      throws StateDatabaseException {
     return new AccountService(new AccountStore(database), clock, new PasswordHasher(cost));
   }
 

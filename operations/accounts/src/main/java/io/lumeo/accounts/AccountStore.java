@@ -3,7 +3,7 @@ package io.lumeo.accounts;
 import io.lumeo.http.TokenScope;
 import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -63,7 +63,7 @@ final class AccountStore {
 
   private final StateDatabase database;
 
-  AccountStore(StateDatabase database) throws StateException {
+  AccountStore(StateDatabase database) throws StateDatabaseException {
     database.migrate("accounts", SCRIPTS);
     this.database = database;
   }

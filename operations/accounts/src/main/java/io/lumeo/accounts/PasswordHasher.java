@@ -4,7 +4,7 @@ import com.password4j.BcryptFunction;
 import com.password4j.Password;
 import com.password4j.types.Bcrypt;
 import io.lumeo.block.StorageException;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -33,12 +33,12 @@ final class PasswordHasher {
   }
 
   /// The cost that a setting names, within bcrypt's range.
-  static int cost(@Nullable String setting) throws StateException {
+  static int cost(@Nullable String setting) throws StateDatabaseException {
     if (setting == null) {
       return DEFAULT_COST;
     }
     if (!setting.matches("[4-9]|[12][0-9]|3[01]")) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "the Java option -Dlumeo.passwordCost is '%s'; set it to a number from 4 to 31"
               .formatted(setting));
     }

@@ -8,9 +8,9 @@ import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.TokenScope;
 import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseException;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,12 +41,12 @@ class AccountServiceTest {
   private AccountService accounts;
 
   /// The location of the state database.
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach
-  void open() throws StateException {
+  void open() throws StateDatabaseException {
     database = StateDatabase.open(place());
     accounts = AccountService.open(database, () -> now, CHEAP);
   }

@@ -1,22 +1,22 @@
 package io.lumeo.accounts;
 
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// Runs the inherited tests against PostgreSQL.
 class AccountsInPostgresIT extends AccountServiceTest {
-  private final StateLocation place =
+  private final StateDatabaseLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),
           Path.of("none"));
 
   @Override
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return place;
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.UserRole;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ class ExternalIdentityTest {
   private AccountService accounts;
 
   @BeforeEach
-  void open() throws StateException {
+  void open() throws StateDatabaseException {
     database = StateDatabase.open(directory.resolve("state.db"));
     accounts = AccountService.open(database, () -> now, CHEAP);
   }

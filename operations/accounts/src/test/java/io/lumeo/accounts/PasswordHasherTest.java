@@ -3,7 +3,7 @@ package io.lumeo.accounts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,7 +13,7 @@ class PasswordHasherTest {
   private static final String PASSWORD = "correct horse battery";
 
   @Test
-  void aHashHasTheDefaultCostAndStaysValidWhenAnotherIsSet() throws StateException {
+  void aHashHasTheDefaultCostAndStaysValidWhenAnotherIsSet() throws StateDatabaseException {
     var hash = new PasswordHasher(PasswordHasher.cost(null)).hash(PASSWORD);
     var later = new PasswordHasher(PasswordHasher.cost("5"));
 
@@ -27,7 +27,7 @@ class PasswordHasherTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "3", "32", "-11", "high"})
   void aCostOutOfRangeIsRefused(String setting) {
-    assertThatExceptionOfType(StateException.class)
+    assertThatExceptionOfType(StateDatabaseException.class)
         .isThrownBy(() -> PasswordHasher.cost(setting))
         .withMessageContaining("from 4 to 31");
   }

@@ -7,7 +7,7 @@ import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
@@ -77,7 +77,7 @@ public final class Agent implements AutoCloseable {
   private final Configuration first;
   private final StateDatabase database;
   private final AuditLog audit;
-  private final SecretRegistry known;
+  private final RedactedSecretRegistry known;
   private final AgentState state;
   private final MonitoringListener monitoring;
   private final ClockJumpDetector clock;
@@ -120,7 +120,7 @@ public final class Agent implements AutoCloseable {
       ConfigurationLoader source,
       Configuration first,
       StateDatabase database,
-      SecretRegistry known)
+      RedactedSecretRegistry known)
       throws IOException {
     this.dependencies = dependencies;
     this.source = source;
@@ -142,7 +142,7 @@ public final class Agent implements AutoCloseable {
             audit,
             recorder,
             new ChangeService(dependencies.time()).recordedIn(recorder),
-            RunHistory.open(database),
+            JobRunHistory.open(database),
             ProblemStore.open(database),
             known.secrets(),
             dependencies.time(),
@@ -161,7 +161,7 @@ public final class Agent implements AutoCloseable {
   ///
   /// @param file the main configuration file
   /// @throws AgentStartupException if the configuration is invalid; lists all errors
-  /// @throws io.lumeo.state.StateException if another agent runs on the same state
+  /// @throws io.lumeo.state.StateDatabaseException if another agent runs on the same state
   /// @throws IOException if a file cannot be read or written
   public static Agent open(Path file, Dependencies dependencies) throws IOException {
     var directory = new ConfigurationDirectory(file);
@@ -174,7 +174,7 @@ public final class Agent implements AutoCloseable {
         };
     reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
-    var known = new SecretRegistry(dependencies.secrets());
+    var known = new RedactedSecretRegistry(dependencies.secrets());
     var database = StateDatabase.open(configuration.stateLocation(known.secrets()));
     try {
       var history = ConfigurationHistory.open(database, dependencies.time());
@@ -202,9 +202,9 @@ public final class Agent implements AutoCloseable {
   }
 
   /// Where a configuration's audit log is.
-  public static AuditLocation locationOf(Configuration configuration) {
+  public static AuditLogLocation locationOf(Configuration configuration) {
     var settings = configuration.audit();
-    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
+    return new AuditLogLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   /// Sets how long running rounds get to finish.
@@ -317,7 +317,7 @@ public final class Agent implements AutoCloseable {
 
   /// The loops of one host, or the periodic jobs of all.
   private final class LoopGroup {
-    private final List<WorkLoop> loops = new ArrayList<>();
+    private final List<HostJobLoop> loops = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean stopRequested = new AtomicBoolean();
     private volatile @Nullable HostWorker work;
@@ -327,9 +327,9 @@ public final class Agent implements AutoCloseable {
     }
 
     /// @param record the object name of its audit log problem; it must not clear another loop's
-    WorkLoop add(String name, String record, Duration heartbeatTimeout, WorkLoop.Round round) {
+    HostJobLoop add(String name, String record, Duration heartbeatTimeout, HostJobLoop.Round round) {
       var listener =
-          new WorkLoop.Listener() {
+          new HostJobLoop.Listener() {
             @Override
             public void failed(Throwable problem) {
               reportFailure(name, record, problem);
@@ -341,7 +341,7 @@ public final class Agent implements AutoCloseable {
             }
           };
       loops.add(
-          new WorkLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
+          new HostJobLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
       return loops.getLast();
     }
 
@@ -352,14 +352,14 @@ public final class Agent implements AutoCloseable {
     }
 
     void wake() {
-      loops.forEach(WorkLoop::wake);
+      loops.forEach(HostJobLoop::wake);
     }
 
     /// Loops of one host may wait for each other: while one runs a long command, the others may
     /// miss heartbeats.
     boolean isAlive() {
-      return loops.stream().allMatch(WorkLoop::isAlive)
-          || loops.stream().anyMatch(WorkLoop::isRunningCommand);
+      return loops.stream().allMatch(HostJobLoop::isAlive)
+          || loops.stream().anyMatch(HostJobLoop::isRunningCommand);
     }
 
     void requestStop() {
@@ -421,7 +421,7 @@ public final class Agent implements AutoCloseable {
     var name = host.name();
     var poll = group.add(name, AUDIT_LOG, HEARTBEAT_TIMEOUT, work::monitor);
     // After a round, not after each change: one round may make a thousand snapshots.
-    UnaryOperator<WorkLoop.Round> thenPoll =
+    UnaryOperator<HostJobLoop.Round> thenPoll =
         round ->
             () -> {
               var before = work.changeCount();

@@ -19,7 +19,7 @@ public record AgentState(
     AuditLog audit,
     ChangeRecorder recorder,
     ChangeService changes,
-    RunHistory runs,
+    JobRunHistory runs,
     ProblemStore problems,
     SecretReader secrets,
     TimeSource time,

@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.PendingReload;
+import io.lumeo.agent.process.PendingConfigReload;
 import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.configuration.ConfigurationLoader;
@@ -39,7 +39,7 @@ public final class EmbeddedAgent implements AutoCloseable {
       Path file, Agent.Dependencies parts, BooleanSupplier isReloadSignal) throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
-    var reloads = new PendingReload();
+    var reloads = new PendingConfigReload();
     SignalHandlers.on(
         "HUP",
         () -> {

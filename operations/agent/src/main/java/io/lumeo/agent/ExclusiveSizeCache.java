@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /// minutes, so listings show the cached values. It is one file per pool in the state directory, so
 /// that a listing need not open the database.
 ///
-/// @param oldestFirstBytes see [SnapshotSpace#oldestFirstBytes]; only the agent computes them, for
+/// @param oldestFirstBytes see [ReclaimableSnapshotSpace#oldestFirstBytes]; only the agent computes them, for
 ///   forecasts
 public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> oldestFirstBytes) {
   private static final long MAX_FILE_BYTES = 64 << 20;
@@ -64,8 +64,8 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
 
   /// The cached space usage by UUID, of snapshots that the agent has measured and of trashed
   /// volumes.
-  public static Map<String, SnapshotSpace> snapshots(Path state, Inventory inventory) {
-    var spaces = new HashMap<String, SnapshotSpace>();
+  public static Map<String, ReclaimableSnapshotSpace> snapshots(Path state, Inventory inventory) {
+    var spaces = new HashMap<String, ReclaimableSnapshotSpace>();
     var trash =
         inventory.volumes().stream()
             .filter(VolumeNameResolver::isTrashed)
@@ -79,7 +79,7 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
           long alone = count.exclusiveBytes();
           spaces.put(
               uuid,
-              new SnapshotSpace(uuid, alone, ending == null ? alone : Math.max(alone, ending)));
+              new ReclaimableSnapshotSpace(uuid, alone, ending == null ? alone : Math.max(alone, ending)));
         }
       });
     }

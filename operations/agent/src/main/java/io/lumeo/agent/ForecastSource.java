@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -12,11 +12,11 @@ public interface ForecastSource {
   ///
   /// @param system the name of the host
   /// @param uuid of the pool or volume
-  OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target);
+  OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target);
 
   /// The earliest time to full (the forecast's P10); empty without a forecast, or if it does not
   /// fill.
-  Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target);
+  Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target);
 
   /// Bytes of a volume first overwritten per hour, as seen in its classic snapshots' stores; empty
   /// if unknown.
@@ -26,12 +26,12 @@ public interface ForecastSource {
   static ForecastSource none() {
     return new ForecastSource() {
       @Override
-      public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+      public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
         return OptionalLong.empty();
       }
 
       @Override
-      public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+      public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
         return Optional.empty();
       }
 

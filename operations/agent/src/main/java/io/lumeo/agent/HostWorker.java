@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.InstrumentedCommands.Prefetch;
-import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
+import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.AutoExtendRun;
@@ -11,7 +11,7 @@ import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -58,7 +58,7 @@ final class HostWorker {
   private final MonitoringListener monitoring;
   private final TimeSource time;
 
-  private final PlanRecovery recovery;
+  private final InterruptedPlanRecovery recovery;
   private final AutoExtendRun growth;
   private final SnapshotScheduler scheduler;
   private final ScheduledMaintenance maintenance;
@@ -107,9 +107,9 @@ final class HostWorker {
     this.monitoring = monitoring;
     this.time = state.time();
     var context =
-        new RunContext(
+        new JobRunContext(
             host, state, monitoring, clock::recentJump, ConcurrentHashMap.newKeySet(), stopping);
-    this.recovery = new PlanRecovery(host, state);
+    this.recovery = new InterruptedPlanRecovery(host, state);
     this.growth = new AutoExtendRun(context);
     this.scheduler = new SnapshotScheduler(context);
     this.maintenance = new ScheduledMaintenance(context);
@@ -220,16 +220,16 @@ final class HostWorker {
   private boolean recover(Inventory seen) throws StorageSystemException, IOException {
     recoveredNanos = time.nanos();
     isInDoubt = false;
-    var recovered = PlanRecovery.RecoveryResult.PARTIAL;
+    var recovered = InterruptedPlanRecovery.RecoveryResult.PARTIAL;
     try {
       recovered = recovery.recover(seen);
       isReady = true;
     } finally {
-      if (recovered == PlanRecovery.RecoveryResult.PARTIAL) {
+      if (recovered == InterruptedPlanRecovery.RecoveryResult.PARTIAL) {
         isInDoubt = true;
       }
     }
-    return recovered != PlanRecovery.RecoveryResult.NOTHING;
+    return recovered != InterruptedPlanRecovery.RecoveryResult.NOTHING;
   }
 
   private Inventory readInventory(boolean force) throws StorageSystemException {
@@ -311,17 +311,17 @@ final class HostWorker {
       return Stream.of();
     }
     return Stream.concat(
-        filling(pool.uuid(), GrowthTarget.POOL_DATA, pool.data()),
-        filling(pool.uuid(), GrowthTarget.POOL_METADATA, pool.metadata()));
+        filling(pool.uuid(), AutoExtendTargetKind.POOL_DATA, pool.data()),
+        filling(pool.uuid(), AutoExtendTargetKind.POOL_METADATA, pool.metadata()));
   }
 
   private Stream<Duration> filling(Volume volume) {
     return volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
-        ? filling(volume.uuid(), GrowthTarget.SNAPSHOT_STORE, volume.data())
+        ? filling(volume.uuid(), AutoExtendTargetKind.SNAPSHOT_STORE, volume.data())
         : Stream.of();
   }
 
-  private Stream<Duration> filling(String uuid, GrowthTarget target, @Nullable SpaceUsage use) {
+  private Stream<Duration> filling(String uuid, AutoExtendTargetKind target, @Nullable SpaceUsage use) {
     var rate = monitoring.fillBytesPerHour(host.name(), uuid, target).orElse(0);
     return use == null || rate <= 0
         ? Stream.of()

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.StorageSystem;
 import java.util.HexFormat;
 import java.util.List;
@@ -27,9 +27,9 @@ public record InstallationId(String id) {
 
   /// Reads the id from a state, creating one if there is none.
   ///
-  /// @throws StateException if a newer version wrote the state
+  /// @throws StateDatabaseException if a newer version wrote the state
   public static InstallationId open(StateDatabase database, RandomGenerator random)
-      throws StateException {
+      throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return database.write(handle ->
         idIn(handle)
@@ -52,11 +52,11 @@ public record InstallationId(String id) {
 
   /// Returns the host scoped to this installation.
   public ManagedHost scope(ManagedHost host) {
-    return host.with(new InstallationScopedSystem(host.system(), this));
+    return host.with(new InstallationScopedStorageSystem(host.system(), this));
   }
 
   /// The reverse of [#scope]: returns the underlying shared system.
   public static StorageSystem unscoped(StorageSystem system) {
-    return system instanceof InstallationScopedSystem installed ? installed.shared() : system;
+    return system instanceof InstallationScopedStorageSystem installed ? installed.shared() : system;
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.health.RemedyAdvisor;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import java.util.List;
 import java.util.Optional;
 
@@ -50,7 +50,7 @@ public record ManagedHost(
     return advisor(inventory, settings.commandTarget(options));
   }
 
-  private RemedyAdvisor advisor(Inventory inventory, RemedyTarget target) {
+  private RemedyAdvisor advisor(Inventory inventory, RemedyCommandTarget target) {
     return new RemedyAdvisor(inventory, system::preview, target.options())
         .withShell(target.shell());
   }

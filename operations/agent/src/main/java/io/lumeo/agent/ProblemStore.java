@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -42,8 +42,8 @@ public final class ProblemStore {
 
   /// The problems in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer version wrote it
-  public static ProblemStore open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if a newer version wrote it
+  public static ProblemStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     var problems = new ProblemStore(database);
     for (var problem : problems.all()) {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.change.ActionResult.Done;
+import io.lumeo.agent.change.JobActionResult.Done;
 import io.lumeo.agent.process.ClockJumpDetector;
-import io.lumeo.agent.process.PendingReload;
+import io.lumeo.agent.process.PendingConfigReload;
 import io.lumeo.agent.process.SignalHandlers;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandResult;
@@ -98,7 +98,7 @@ class AgentComponentsTest {
   @Test
   void reloadRequestedDuringStartupRunsAfterStartup() {
     var done = new AtomicInteger();
-    var reloads = new PendingReload();
+    var reloads = new PendingConfigReload();
     reloads.request();
     reloads.request();
     assertThat(done).hasValue(0);
@@ -107,7 +107,7 @@ class AgentComponentsTest {
     reloads.request();
     assertThat(done).hasValue(2);
 
-    var untroubled = new PendingReload();
+    var untroubled = new PendingConfigReload();
     untroubled.connect(done::incrementAndGet);
     assertThat(done).hasValue(2);
   }
@@ -143,14 +143,14 @@ class AgentComponentsTest {
     var rounds = new AtomicInteger();
     var succeeded = new AtomicInteger();
     var loop =
-        new WorkLoop(
+        new HostJobLoop(
             new ManualTime(AgentFixture.START),
             () -> {
               rounds.incrementAndGet();
               return Instant.MAX;
             },
             () -> false,
-            new WorkLoop.Listener() {
+            new HostJobLoop.Listener() {
               @Override
               public void failed(Throwable problem) {
                 throw new AssertionError(problem);
@@ -174,12 +174,12 @@ class AgentComponentsTest {
   /// Prometheus treats a decreasing counter as a reset.
   @Test
   void countsOfRunsNeverFall(@TempDir Path directory) throws Exception {
-    var task = RecurringTask.snapshot("hourly");
+    var task = RecurringHostJob.snapshot("hourly");
     try (var place = new AgentFixture(directory)) {
       for (var hour = 0; hour < 600; hour++) {
         var at = AgentFixture.START.plus(Duration.ofHours(hour));
-        var result = hour % 3 == 0 ? RunRecord.Result.FAILED : RunRecord.Result.DONE;
-        place.runs().add(task, "host", at, new RunRecord.End(at, result, ""));
+        var result = hour % 3 == 0 ? JobRunRecord.Result.FAILED : JobRunRecord.Result.DONE;
+        place.runs().add(task, "host", at, new JobRunRecord.End(at, result, ""));
         assertThat(place.runs().counts(task, "host").values().stream().mapToLong(n -> n).sum())
             .isEqualTo(hour + 1);
       }
@@ -187,15 +187,15 @@ class AgentComponentsTest {
       place.restart();
       assertThat(place.runs().latest(task, "host", 1000)).hasSizeLessThan(600);
       assertThat(place.runs().counts(task, "host"))
-          .isEqualTo(Map.of(RunRecord.Result.FAILED, 200L, RunRecord.Result.DONE, 400L));
+          .isEqualTo(Map.of(JobRunRecord.Result.FAILED, 200L, JobRunRecord.Result.DONE, 400L));
       var at = AgentFixture.START.plus(Duration.ofDays(100));
       place.runs().begin(task, "host", at, at, at);
       place
           .runs()
           .end(
               place.runs().last(task, "host").orElseThrow(),
-              new RunRecord.End(at, RunRecord.Result.PARTIAL, ""));
-      assertThat(place.runs().counts(task, "host")).containsEntry(RunRecord.Result.PARTIAL, 1L);
+              new JobRunRecord.End(at, JobRunRecord.Result.PARTIAL, ""));
+      assertThat(place.runs().counts(task, "host")).containsEntry(JobRunRecord.Result.PARTIAL, 1L);
       assertThat(place.runs().counts(task, "other")).isEmpty();
     }
   }
@@ -266,7 +266,7 @@ class AgentComponentsTest {
   void runsAreForgottenAfterAWhileButForTheLastAndTheLastSuccess(@TempDir Path directory)
       throws Exception {
     try (var place = new AgentFixture(directory)) {
-      var task = RecurringTask.snapshot("p");
+      var task = RecurringHostJob.snapshot("p");
       var runs = place.runs();
       var start = AgentFixture.START;
       for (var day = 0; day < 10; day++) {
@@ -275,8 +275,8 @@ class AgentComponentsTest {
         var run = runs.last(task, "host").orElseThrow();
         runs.end(
             run,
-            new RunRecord.End(
-                at, day < 8 ? RunRecord.Result.DONE : RunRecord.Result.FAILED, "day " + day));
+            new JobRunRecord.End(
+                at, day < 8 ? JobRunRecord.Result.DONE : JobRunRecord.Result.FAILED, "day " + day));
       }
       runs.prune(start.plus(Duration.ofDays(30)));
 
@@ -286,8 +286,8 @@ class AgentComponentsTest {
       assertThat(runs.lastSuccess(task, "host").orElseThrow().end().orElseThrow().detail())
           .isEqualTo("day 7");
       assertThat(runs.begin(task, "host", start.plus(Duration.ofDays(9)), start, start)).isFalse();
-      assertThat(runs.skipped(RecurringTask.trim("x"), "host")).isZero();
-      assertThat(new RunRecord(task, "host", start, start, Optional.empty()).succeeded()).isFalse();
+      assertThat(runs.skipped(RecurringHostJob.trim("x"), "host")).isZero();
+      assertThat(new JobRunRecord(task, "host", start, start, Optional.empty()).succeeded()).isFalse();
     }
   }
 }

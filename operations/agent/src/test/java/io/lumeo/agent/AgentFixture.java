@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.audit.AuditChainStatus;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -15,7 +15,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.ScriptedCommandRunner;
@@ -48,7 +48,7 @@ public final class AgentFixture implements AutoCloseable {
     database = StateDatabase.open(directory.resolve("state.db"));
     audit =
         AuditLog.open(
-            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+            new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
             database,
             time,
             new Random(1),
@@ -60,7 +60,7 @@ public final class AgentFixture implements AutoCloseable {
             audit,
             recorder,
             new ChangeService(time).recordedIn(recorder),
-            RunHistory.open(database),
+            JobRunHistory.open(database),
             ProblemStore.open(database),
             new SecretReader(_ -> Optional.empty()),
             time,
@@ -88,7 +88,7 @@ public final class AgentFixture implements AutoCloseable {
   /// Parses a complete configuration.
   static Configuration read(String text) {
     return switch (new ConfigurationReader()
-        .read(List.of(new ConfigFileText("lumeo.yaml", text)))) {
+        .read(List.of(new ConfigSourceFile("lumeo.yaml", text)))) {
       case ConfigParseResult.Valid(var valid) -> valid;
       case ConfigParseResult.Invalid(var errors) ->
           throw new AssertionError("the test's configuration is not right: " + errors);
@@ -114,12 +114,12 @@ public final class AgentFixture implements AutoCloseable {
   }
 
   /// The context of runs on a host, without forecasts.
-  public RunContext on(ManagedHost host) {
+  public JobRunContext on(ManagedHost host) {
     return on(host, false);
   }
 
-  public RunContext on(ManagedHost host, boolean isDry) {
-    return new RunContext(host, state(isDry), ForecastSource.none(), () -> false);
+  public JobRunContext on(ManagedHost host, boolean isDry) {
+    return new JobRunContext(host, state(isDry), ForecastSource.none(), () -> false);
   }
 
   /// Returns the agent state, optionally in dry-run mode.
@@ -136,7 +136,7 @@ public final class AgentFixture implements AutoCloseable {
         () -> configuration);
   }
 
-  public RunHistory runs() {
+  public JobRunHistory runs() {
     return state.runs();
   }
 

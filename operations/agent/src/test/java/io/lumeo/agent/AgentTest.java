@@ -15,12 +15,12 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.SecretReader;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
-import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateDatabaseException;
+import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -112,12 +112,12 @@ class AgentTest {
     }
 
     @Override
-    public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
       return rate == 0 ? OptionalLong.empty() : OptionalLong.of(rate);
     }
 
     @Override
-    public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
       return Optional.empty();
     }
 
@@ -145,7 +145,7 @@ class AgentTest {
     return "";
   }
 
-  private StateLocation place() throws IOException {
+  private StateDatabaseLocation place() throws IOException {
     return AgentFixture.read(Files.readString(file)).stateLocation(parts().secrets());
   }
 
@@ -253,7 +253,7 @@ class AgentTest {
           return agent
               .state()
               .runs()
-              .firstSeen(RecurringTask.snapshot("nightly"), "one")
+              .firstSeen(RecurringHostJob.snapshot("nightly"), "one")
               .isPresent();
         });
     var began = time.instant();
@@ -263,7 +263,7 @@ class AgentTest {
           return agent
               .state()
               .runs()
-              .lastSuccess(RecurringTask.snapshot("nightly"), "one")
+              .lastSuccess(RecurringHostJob.snapshot("nightly"), "one")
               .isPresent();
         });
 
@@ -389,7 +389,7 @@ class AgentTest {
     await().until(() -> watching.hasSeen("one"));
 
     assertThatThrownBy(() -> Agent.open(file, parts()))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContaining("is in use by process");
   }
 
@@ -531,7 +531,7 @@ class AgentTest {
           return agent
               .state()
               .runs()
-              .firstSeen(RecurringTask.snapshot("nightly"), "one")
+              .firstSeen(RecurringHostJob.snapshot("nightly"), "one")
               .isPresent();
         });
     fill("ledger_open");
@@ -634,7 +634,7 @@ class AgentTest {
     var views = new ArrayList<Problem>();
     try (var database = StateDatabase.openReadOnly(place())) {
       views.addAll(ProblemStore.view(database).of("one"));
-      assertThat(RunHistory.view(database).inProgress("one")).isEmpty();
+      assertThat(JobRunHistory.view(database).inProgress("one")).isEmpty();
     }
     assertThat(views).isEmpty();
   }

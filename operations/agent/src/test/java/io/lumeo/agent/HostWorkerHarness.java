@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class HostWorkerHarness {
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
     for (var loop :
-        List.<WorkLoop.Round>of(work::monitor, work::snapshot, work::maintain, work::copy)) {
+        List.<HostJobLoop.Round>of(work::monitor, work::snapshot, work::maintain, work::copy)) {
       try {
         loop.perform();
       } catch (StorageSystemException | RuntimeException failure) {
@@ -82,12 +82,12 @@ final class HostWorkerHarness {
     }
 
     @Override
-    public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
       return none.fillBytesPerHour(system, uuid, target);
     }
 
     @Override
-    public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
       return none.timeToFull(system, uuid, target);
     }
 

@@ -129,7 +129,7 @@ class LongCommandsTest {
 
     assertThat(untilCut()).isEqualTo(Duration.ofMinutes(10));
 
-    assertThat(place.runs().last(RecurringTask.trim("often"), "host").orElseThrow().succeeded())
+    assertThat(place.runs().last(RecurringHostJob.trim("often"), "host").orElseThrow().succeeded())
         .isFalse();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();

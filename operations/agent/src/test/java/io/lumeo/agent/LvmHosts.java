@@ -4,7 +4,7 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.VolumeDeviceReader;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,9 +25,9 @@ public final class LvmHosts {
       Path state,
       TimeSource time,
       RandomGenerator random) {
-    var instrumented = new InstrumentedCommands(commands, deadline, time);
+    var instrumented = new InstrumentedCommandRunner(commands, deadline, time);
     var rules = LvmDriverConfig.forStateDirectory(state);
-    var system = new LvmSystem(settings.name(), instrumented, state, rules, time, random);
+    var system = new LvmStorageSystem(settings.name(), instrumented, state, rules, time, random);
     return new ManagedHost(settings, system, instrumented, false, DEVICES);
   }
 }

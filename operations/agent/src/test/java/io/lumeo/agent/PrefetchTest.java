@@ -21,7 +21,7 @@ class PrefetchTest {
   private final List<List<HostCommand>> ways = new ArrayList<>();
 
   private final CommandRunner host =
-      new InstrumentedCommands(new Far(new ArrayList<>()), TimeSource.system());
+      new InstrumentedCommandRunner(new Far(new ArrayList<>()), TimeSource.system());
 
   /// A remote host with its prefetched commands.
   private final class Far implements CommandRunner {
@@ -61,7 +61,7 @@ class PrefetchTest {
 
   @Test
   void requestPrefetchedWithPollNeedsNoExtraRoundTrip() throws Exception {
-    var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
+    var prefetch = new InstrumentedCommandRunner.Prefetch(List.of(COUNTERS));
     var looking = prefetch.during(() -> host.prefetch(List.of(REPORT, STATUS)));
     ask(looking, REPORT);
     ask(looking, STATUS);
@@ -75,7 +75,7 @@ class PrefetchTest {
 
   @Test
   void otherCallersDoNotPrefetch() throws Exception {
-    var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
+    var prefetch = new InstrumentedCommandRunner.Prefetch(List.of(COUNTERS));
     ask(host.prefetch(List.of(REPORT, STATUS)), REPORT);
     prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS), List.of(COUNTERS));

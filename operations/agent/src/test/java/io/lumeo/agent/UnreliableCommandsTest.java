@@ -220,7 +220,7 @@ class UnreliableCommandsTest {
   /// Each hour has a run or a counted skip. The last runs created their snapshots, which shows that
   /// no lock leaked.
   private static void checkRuns(Simulation story, String policy) {
-    var hourly = RecurringTask.snapshot(policy);
+    var hourly = RecurringHostJob.snapshot(policy);
     var runs = story.place.runs();
     var first = runs.firstSeen(hourly, "host").orElseThrow();
     var hours =

@@ -14,7 +14,7 @@ import java.util.Optional;
 public record AlertDetails(
     Alert alert,
     Problem problem,
-    DisplayStatus status,
+    DisplayedHealthStatus status,
     AlertText text,
     Instant since,
     Optional<Silence> silence) {

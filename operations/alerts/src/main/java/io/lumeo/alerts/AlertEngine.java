@@ -2,12 +2,12 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.AlertStore.OutboxEntry;
 import io.lumeo.alerts.AlertStore.OutgoingMessage;
-import io.lumeo.alerts.channel.AddressFilter;
+import io.lumeo.alerts.channel.SsrfAddressFilter;
 import io.lumeo.alerts.channel.AlertJson;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
-import io.lumeo.alerts.channel.DeliveryException;
-import io.lumeo.alerts.channel.HeartbeatPing;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationDeliveryException;
+import io.lumeo.alerts.channel.DeadMansSwitchPing;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.WebhookSender;
@@ -16,7 +16,7 @@ import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,16 +46,16 @@ import org.jspecify.annotations.Nullable;
 public final class AlertEngine {
   private static final Duration RESEND_INTERVAL = Duration.ofMinutes(1);
   private static final WebhookSender PINGER =
-      WebhookSender.withTimeout(Duration.ofSeconds(10), AddressFilter.ANY);
+      WebhookSender.withTimeout(Duration.ofSeconds(10), SsrfAddressFilter.ANY);
   private static final Duration SILENCE_RETENTION = Duration.ofDays(90);
   private static final String STANDING = "standing";
   private static final String PING = "ping/";
 
   private final AlertStore store;
   private final AlertCache cache;
-  private final ChannelContext context;
+  private final NotificationChannelContext context;
   private final InstantSource clock;
-  private final Consumer<DeliveryAttempt> log;
+  private final Consumer<NotificationDeliveryAttempt> log;
   private final ReentrantLock evaluationLock = new ReentrantLock();
   private final ReentrantLock deliveryLock = new ReentrantLock();
   private final Map<String, ChannelStats> counts = new ConcurrentHashMap<>();
@@ -79,8 +79,8 @@ public final class AlertEngine {
   }
 
   private record ChannelStats(long delivered, long failed, boolean isFailing) {
-    ChannelStats plus(DeliveryAttempt.Result result) {
-      var arrived = result == DeliveryAttempt.Result.DELIVERED;
+    ChannelStats plus(NotificationDeliveryAttempt.Result result) {
+      var arrived = result == NotificationDeliveryAttempt.Result.DELIVERED;
       return new ChannelStats(delivered + (arrived ? 1 : 0), failed + (arrived ? 0 : 1), !arrived);
     }
   }
@@ -88,10 +88,10 @@ public final class AlertEngine {
   /// Creates the service and resumes from the stored state.
   ///
   /// @param log receives each delivery attempt
-  /// @throws StateException if a newer version wrote the state file
+  /// @throws StateDatabaseException if a newer version wrote the state file
   public AlertEngine(
-      StateDatabase database, Config setup, ChannelContext context, Consumer<DeliveryAttempt> log)
-      throws StateException {
+      StateDatabase database, Config setup, NotificationChannelContext context, Consumer<NotificationDeliveryAttempt> log)
+      throws StateDatabaseException {
     this.store = AlertStore.open(database);
     this.cache = new AlertCache(store);
     this.setup = setup;
@@ -133,7 +133,7 @@ public final class AlertEngine {
     var posts = new ArrayList<OutgoingMessage>();
     evaluation.message().ifPresent(message -> posts.addAll(posts(message, current, _ -> true)));
     if (resentAt == null || resentAt.isAfter(now) || !resentAt.plus(RESEND_INTERVAL).isAfter(now)) {
-      var standing = new AlertMessage(STANDING, now, evaluation.firing());
+      var standing = new AlertNotificationBatch(STANDING, now, evaluation.firing());
       posts.addAll(posts(standing, current, NotificationChannel::requiresResend));
       resentAt = now;
     }
@@ -142,7 +142,7 @@ public final class AlertEngine {
 
   /// For each wanted channel, the part of a message that is routed to it.
   private static List<OutgoingMessage> posts(
-      AlertMessage message, Config current, Predicate<NotificationChannel> wanted) {
+      AlertNotificationBatch message, Config current, Predicate<NotificationChannel> wanted) {
     var routes = current.settings().routes();
     var posts = new ArrayList<OutgoingMessage>();
     for (var channel : current.channels()) {
@@ -151,7 +151,7 @@ public final class AlertEngine {
               .filter(notice -> routes.of(notice.alert().rule()).contains(channel.name()))
               .toList();
       if (wanted.test(channel) && !notices.isEmpty()) {
-        var part = new AlertMessage(message.id(), message.at(), notices);
+        var part = new AlertNotificationBatch(message.id(), message.at(), notices);
         posts.add(new OutgoingMessage(channel.name(), part.id(), Json.writeString(part)));
       }
     }
@@ -172,12 +172,12 @@ public final class AlertEngine {
                     .noneMatch(silence -> silence.covers(notice.alert(), notice.severity(), now)))
             .toList();
     var id = "%d-%s".formatted(now.toEpochMilli(), events.getFirst().alert().fingerprint());
-    posts(new AlertMessage(id, now, notices), setup, _ -> true)
+    posts(new AlertNotificationBatch(id, now, notices), setup, _ -> true)
         .forEach(post -> cache.put(post, now));
   }
 
   /// Queues a heartbeat, if the policy has a ping URL.
-  public void ping(HeartbeatPing ping) {
+  public void ping(DeadMansSwitchPing ping) {
     if (setup.pings().containsKey(ping.policy())) {
       cache.put(
           new OutgoingMessage(PING + ping.policy(), ping.kind() + "-" + ping.at(), ping.detail()),
@@ -219,7 +219,7 @@ public final class AlertEngine {
             .map(NotificationChannel::retries)
             .orElse(NotificationChannel.DEFAULT_RETRIES);
     var delivery =
-        DeliveryAttempt.attempt(
+        NotificationDeliveryAttempt.attempt(
             receiver,
             entry.message(),
             entry.attempts() + 1,
@@ -237,31 +237,31 @@ public final class AlertEngine {
     log.accept(delivery);
   }
 
-  private void send(OutboxEntry entry) throws DeliveryException {
+  private void send(OutboxEntry entry) throws NotificationDeliveryException {
     try {
       if (entry.receiver().startsWith(PING)) {
         sendPing(entry.receiver().substring(PING.length()), entry);
       } else {
         setup
             .channel(entry.receiver())
-            .orElseThrow(() -> DeliveryException.permanent("the channel no longer exists"))
-            .deliver(AlertJson.parseStored(entry.body(), AlertMessage.class), context);
+            .orElseThrow(() -> NotificationDeliveryException.permanent("the channel no longer exists"))
+            .deliver(AlertJson.parseStored(entry.body(), AlertNotificationBatch.class), context);
       }
     } catch (InvalidJsonException e) {
-      throw DeliveryException.permanent("the queued message cannot be read: " + e.getMessage());
+      throw NotificationDeliveryException.permanent("the queued message cannot be read: " + e.getMessage());
     } catch (RuntimeException e) {
       // An unreadable or unsendable entry must not block the others.
-      throw DeliveryException.permanent("cannot send the message: " + e.getClass().getName());
+      throw NotificationDeliveryException.permanent("cannot send the message: " + e.getClass().getName());
     }
   }
 
-  private void sendPing(String policy, OutboxEntry entry) throws DeliveryException {
+  private void sendPing(String policy, OutboxEntry entry) throws NotificationDeliveryException {
     var address = setup.pings().get(policy);
     if (address == null) {
-      throw DeliveryException.permanent("the policy no longer has a ping URL");
+      throw NotificationDeliveryException.permanent("the policy no longer has a ping URL");
     }
     var kind =
-        HeartbeatPing.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
+        DeadMansSwitchPing.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
     PINGER.ping(context.address("of policy " + policy, address), kind, entry.body());
   }
 

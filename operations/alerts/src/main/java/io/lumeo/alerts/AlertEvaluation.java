@@ -8,7 +8,7 @@ import java.util.Optional;
 /// @param message the message to send now, if any
 /// @param firing all firing, unsilenced alerts, whether already notified or not
 public record AlertEvaluation(
-    AlertState state, Optional<AlertMessage> message, List<AlertNotification> firing) {
+    AlertState state, Optional<AlertNotificationBatch> message, List<AlertNotification> firing) {
 
   public AlertEvaluation {
     firing = List.copyOf(firing);

@@ -136,7 +136,7 @@ public final class AlertEvaluator {
         AlertText.displayed(
                 Objects.requireNonNull(rules.get(alert.rule())), alert, settings.shellOf(alert))
             .withSeverity(severity),
-        current.map(DisplayStatus::of).orElse(DisplayStatus.OK),
+        current.map(DisplayedHealthStatus::of).orElse(DisplayedHealthStatus.OK),
         notice.text(),
         alert.phase() == Alert.Phase.FIRING ? notice.begunAt() : alert.changedAt(),
         silence(alert, notice.severity()));
@@ -185,7 +185,7 @@ public final class AlertEvaluator {
       }
     }
     var message = message(alerts, previous.messagedAt());
-    var notified = message.map(AlertMessage::notices).orElse(List.of());
+    var notified = message.map(AlertNotificationBatch::notices).orElse(List.of());
     var remembered =
         alerts.stream()
             .map(alert -> markNotified(alert, notified))
@@ -345,7 +345,7 @@ public final class AlertEvaluator {
   }
 
   /// The notifications due now, in one message, unless grouping delays them.
-  private Optional<AlertMessage> message(List<Alert> alerts, @Nullable Instant messagedAt) {
+  private Optional<AlertNotificationBatch> message(List<Alert> alerts, @Nullable Instant messagedAt) {
     var leading = Set.copyOf(leading(alerts));
     // An announced alert always gets a resolution: its receiver may have a ticket open.
     var notices =
@@ -358,7 +358,7 @@ public final class AlertEvaluator {
     if (notices.isEmpty() || (mayWait(notices) && isSoonAfter(messagedAt))) {
       return Optional.empty();
     }
-    return Optional.of(new AlertMessage(id(notices), now, notices));
+    return Optional.of(new AlertNotificationBatch(id(notices), now, notices));
   }
 
   private static boolean mayWait(List<AlertNotification> notices) {

@@ -4,7 +4,7 @@ import io.lumeo.alerts.channel.AlertJson;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -59,7 +59,7 @@ public final class AlertStore {
   }
 
   /// The store in a state file that is open for writing.
-  static AlertStore open(StateDatabase database) throws StateException {
+  static AlertStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate("alerts", SCRIPTS);
     return new AlertStore(database);
   }

@@ -12,56 +12,56 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The [DisplayStatus] of every system, pool and volume at one moment, and the thresholds in force.
+/// The [DisplayedHealthStatus] of every system, pool and volume at one moment, and the thresholds in force.
 ///
 /// A status is the worst of the health that the driver reports, a pool's usage, and the conditions
 /// of alerts that hold now. Hold times delay notifications only. Silenced alerts count: a silence
 /// stops messages, not the problem.
 public final class HealthOverview {
   private final List<AlertRule> rules;
-  private final Map<String, DisplayStatus> systems = new HashMap<>();
-  private final Map<List<String>, DisplayStatus> subjects = new HashMap<>();
+  private final Map<String, DisplayedHealthStatus> systems = new HashMap<>();
+  private final Map<List<String>, DisplayedHealthStatus> subjects = new HashMap<>();
 
   /// The state of one pool or volume, with its name and the reason.
-  public record Condition(DisplayStatus status, String object, String reason) {}
+  public record Condition(DisplayedHealthStatus status, String object, String reason) {}
 
   /// @param rules those in force
   public HealthOverview(List<AlertRule> rules, List<AlertDetails> alerts) {
     this.rules = List.copyOf(rules);
     for (var known : alerts) {
       var alert = known.alert();
-      systems.merge(alert.system(), known.status(), DisplayStatus::or);
-      subjects.merge(List.of(alert.system(), alert.subject()), known.status(), DisplayStatus::or);
+      systems.merge(alert.system(), known.status(), DisplayedHealthStatus::or);
+      subjects.merge(List.of(alert.system(), alert.subject()), known.status(), DisplayedHealthStatus::or);
     }
   }
 
   /// The worst status of all alerts, including those without a system.
-  public DisplayStatus overall() {
-    return systems.values().stream().reduce(DisplayStatus.OK, DisplayStatus::or);
+  public DisplayedHealthStatus overall() {
+    return systems.values().stream().reduce(DisplayedHealthStatus.OK, DisplayedHealthStatus::or);
   }
 
   /// The status of a system, including its pools and volumes.
-  public DisplayStatus of(Inventory inventory) {
+  public DisplayedHealthStatus of(Inventory inventory) {
     return unreported(inventory).map(Condition::status).orElse(of(inventory.system()));
   }
 
   /// The worst status of a system's alerts.
-  public DisplayStatus of(String system) {
-    return systems.getOrDefault(system, DisplayStatus.OK);
+  public DisplayedHealthStatus of(String system) {
+    return systems.getOrDefault(system, DisplayedHealthStatus.OK);
   }
 
   /// The status of a pool, excluding its volumes.
-  public DisplayStatus of(String system, Pool pool) {
-    return of(system, pool.uuid()).or(DisplayStatus.of(pool.health())).or(usage(pool));
+  public DisplayedHealthStatus of(String system, Pool pool) {
+    return of(system, pool.uuid()).or(DisplayedHealthStatus.of(pool.health())).or(usage(pool));
   }
 
   /// The status of a volume and its file system.
-  public DisplayStatus of(String system, Volume volume) {
-    return of(system, volume.uuid()).or(DisplayStatus.of(volume.health()));
+  public DisplayedHealthStatus of(String system, Volume volume) {
+    return of(system, volume.uuid()).or(DisplayedHealthStatus.of(volume.health()));
   }
 
-  private DisplayStatus of(String system, String uuid) {
-    return subjects.getOrDefault(List.of(system, uuid), DisplayStatus.OK);
+  private DisplayedHealthStatus of(String system, String uuid) {
+    return subjects.getOrDefault(List.of(system, uuid), DisplayedHealthStatus.OK);
   }
 
   /// The worst condition in an inventory, if no alert of its system reports one as bad yet.
@@ -69,7 +69,7 @@ public final class HealthOverview {
     var found = new ArrayList<Condition>();
     for (var pool : inventory.pools()) {
       var name = inventory.nameOf(pool);
-      found.add(new Condition(DisplayStatus.of(pool.health()), name, pool.health().reason()));
+      found.add(new Condition(DisplayedHealthStatus.of(pool.health()), name, pool.health().reason()));
       found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
     }
     for (var volume : inventory.volumes()) {
@@ -77,7 +77,7 @@ public final class HealthOverview {
       if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
         found.add(
             new Condition(
-                DisplayStatus.of(health), inventory.displayNameOf(volume), health.reason()));
+                DisplayedHealthStatus.of(health), inventory.displayNameOf(volume), health.reason()));
       }
     }
     return found.stream()
@@ -86,14 +86,14 @@ public final class HealthOverview {
   }
 
   /// The status of a pool's data and metadata usage.
-  public DisplayStatus usage(Pool pool) {
+  public DisplayedHealthStatus usage(Pool pool) {
     if (!pool.isThin()) {
-      return DisplayStatus.OK;
+      return DisplayedHealthStatus.OK;
     }
     var metadata = pool.metadata();
     return poolData()
         .status(pool.data().ratio())
-        .or(metadata == null ? DisplayStatus.OK : poolMetadata().status(metadata.ratio()));
+        .or(metadata == null ? DisplayedHealthStatus.OK : poolMetadata().status(metadata.ratio()));
   }
 
   /// The thresholds for thin pool data.

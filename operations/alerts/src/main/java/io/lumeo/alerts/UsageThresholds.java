@@ -9,11 +9,11 @@ public record UsageThresholds(@Nullable Double warning, @Nullable Double critica
   public static final UsageThresholds NONE = new UsageThresholds(null, null);
 
   /// The status at a usage of 0 to 1.
-  public DisplayStatus status(double ratio) {
+  public DisplayedHealthStatus status(double ratio) {
     if (critical != null && ratio >= critical) {
-      return DisplayStatus.CRITICAL;
+      return DisplayedHealthStatus.CRITICAL;
     }
-    return warning != null && ratio >= warning ? DisplayStatus.WARNING : DisplayStatus.OK;
+    return warning != null && ratio >= warning ? DisplayedHealthStatus.WARNING : DisplayedHealthStatus.OK;
   }
 
   static UsageThresholds of(AlertRule rule) {

@@ -1,8 +1,8 @@
 package io.lumeo.alerts;
 
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
@@ -11,14 +11,14 @@ import java.util.Optional;
 /// Runs the alert engine tests with the state in PostgreSQL.
 @Nightly
 class AlertEngineInPostgresIT extends AlertEngineTest {
-  private final StateLocation place =
+  private final StateDatabaseLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),
           Path.of("none"));
 
   @Override
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return place;
   }
 

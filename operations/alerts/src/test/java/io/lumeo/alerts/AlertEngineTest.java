@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.AlertEngine.Config;
 import io.lumeo.alerts.AlertFixtures.RecordingChannel;
 import io.lumeo.alerts.AlertSettings.Routes;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
-import io.lumeo.alerts.channel.HeartbeatPing;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.alerts.channel.DeadMansSwitchPing;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SimulatedClock;
 import java.io.IOException;
@@ -37,16 +37,16 @@ class AlertEngineTest {
 
   @TempDir Path directory;
   private final SimulatedClock clock = new SimulatedClock();
-  private final ChannelContext context =
+  private final NotificationChannelContext context =
       AlertFixtures.context(AlertFixtures.CONTEXT.programs(), clock::now);
   private final RecordingChannel mail = new RecordingChannel("mail");
-  private final List<DeliveryAttempt> log = new ArrayList<>();
+  private final List<NotificationDeliveryAttempt> log = new ArrayList<>();
   private Config setup = setup(mail);
   private StateDatabase database;
   private AlertEngine alerting;
 
   /// Returns the location of the state database.
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
 
@@ -56,7 +56,7 @@ class AlertEngineTest {
     alerting = new AlertEngine(database, setup, context, this::note);
   }
 
-  private synchronized void note(DeliveryAttempt delivery) {
+  private synchronized void note(NotificationDeliveryAttempt delivery) {
     log.add(delivery);
   }
 
@@ -101,7 +101,7 @@ class AlertEngineTest {
     assertThat(log)
         .singleElement()
         .satisfies(delivery -> {
-          assertThat(delivery.result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+          assertThat(delivery.result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
           assertThat(delivery.channel()).isEqualTo("mail");
           assertThat(delivery.attempt()).isEqualTo(1);
         });
@@ -226,12 +226,12 @@ class AlertEngineTest {
     clock.advance(Duration.ofSeconds(20));
     assertThat(alerting.deliver()).isEmpty();
     assertThat(mail.subjects()).hasSize(2).first().asString().startsWith("[warning]");
-    assertThat(log.stream().map(DeliveryAttempt::result))
+    assertThat(log.stream().map(NotificationDeliveryAttempt::result))
         .containsExactly(
-            DeliveryAttempt.Result.DELAYED,
-            DeliveryAttempt.Result.DELAYED,
-            DeliveryAttempt.Result.DELIVERED,
-            DeliveryAttempt.Result.DELIVERED);
+            NotificationDeliveryAttempt.Result.DELAYED,
+            NotificationDeliveryAttempt.Result.DELAYED,
+            NotificationDeliveryAttempt.Result.DELIVERED,
+            NotificationDeliveryAttempt.Result.DELIVERED);
     assertThat(log.getFirst().reason()).isEqualTo("not now");
   }
 
@@ -245,8 +245,8 @@ class AlertEngineTest {
     assertThat(log)
         .hasSize(12)
         .last()
-        .extracting(DeliveryAttempt::result)
-        .isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+        .extracting(NotificationDeliveryAttempt::result)
+        .isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
     assertThat(alerting.observations())
         .contains(
             MetricSample.of("lumeo_alert_channel_failing", Map.of("channel", "mail"), 1),
@@ -268,8 +268,8 @@ class AlertEngineTest {
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
         .singleElement()
-        .extracting(DeliveryAttempt::result)
-        .isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+        .extracting(NotificationDeliveryAttempt::result)
+        .isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
   }
 
   @Test
@@ -303,8 +303,8 @@ class AlertEngineTest {
     clock.advance(Duration.ofMinutes(1));
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
-        .extracting(DeliveryAttempt::result)
-        .containsExactly(DeliveryAttempt.Result.DELAYED, DeliveryAttempt.Result.GIVEN_UP);
+        .extracting(NotificationDeliveryAttempt::result)
+        .containsExactly(NotificationDeliveryAttempt.Result.DELAYED, NotificationDeliveryAttempt.Result.GIVEN_UP);
   }
 
   @Test
@@ -338,7 +338,7 @@ class AlertEngineTest {
     assertThat(log)
         .last()
         .satisfies(delivery -> {
-          assertThat(delivery.result()).isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+          assertThat(delivery.result()).isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
           assertThat(delivery.reason()).contains("the channel no longer exists");
         });
   }
@@ -353,14 +353,14 @@ class AlertEngineTest {
     assertThat(mail.messages).isEmpty();
     assertThat(log)
         .last()
-        .extracting(DeliveryAttempt::result)
-        .isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+        .extracting(NotificationDeliveryAttempt::result)
+        .isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
   }
 
   @Test
   void testMessageIsSentImmediately() {
     var delivery = mail.test(context);
-    assertThat(delivery.result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+    assertThat(delivery.result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
     assertThat(mail.messages.getFirst().text()).contains("check that notifications arrive");
     mail.failsPermanently = true;
     assertThat(mail.test(context).reason()).isEqualTo("never");
@@ -397,11 +397,11 @@ class AlertEngineTest {
               AlertSettings.defaults(),
               List.of(),
               Map.of("nightly", AlertFixtures.written(receiver.at("/ping/abc")))));
-      alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.START, clock.now(), ""));
+      alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
       alerting.ping(
-          new HeartbeatPing("nightly", HeartbeatPing.Kind.FAIL, clock.now(), "the group is full"));
-      alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.SUCCESS, clock.now(), ""));
-      alerting.ping(new HeartbeatPing("hourly", HeartbeatPing.Kind.SUCCESS, clock.now(), ""));
+          new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.FAIL, clock.now(), "the group is full"));
+      alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
+      alerting.ping(new DeadMansSwitchPing("hourly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
       assertThat(alerting.deliver()).isEmpty();
       assertThat(receiver.requests.stream().map(RecordingHttpServer.Request::path))
           .containsExactly("/ping/abc/start", "/ping/abc/fail", "/ping/abc");
@@ -414,7 +414,7 @@ class AlertEngineTest {
   void aPingForAPolicyThatLostItsAddressIsDropped() {
     var lost = Map.of("nightly", AlertFixtures.written("http://127.0.0.1:1/"));
     alerting.reconfigure(new Config(AlertSettings.defaults(), List.of(), lost));
-    alerting.ping(new HeartbeatPing("nightly", HeartbeatPing.Kind.START, clock.now(), ""));
+    alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
     alerting.reconfigure(setup());
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
@@ -452,7 +452,7 @@ class AlertEngineTest {
       }
     }
     assertThat(firing).isFalse();
-    assertThat(mail.messages.stream().map(AlertMessage::id)).doesNotHaveDuplicates();
+    assertThat(mail.messages.stream().map(AlertNotificationBatch::id)).doesNotHaveDuplicates();
     var copy = directory.resolve("copy.db");
     database.copyTo(copy);
     assertThat(Files.size(copy)).isLessThan(1 << 20);
@@ -464,11 +464,11 @@ class AlertEngineTest {
     Map.of(1, 10, 3, 40, 39, 1800)
         .forEach((attempt, seconds) ->
             assertThat(
-                    new DeliveryAttempt("c", "m", attempt, now, DeliveryAttempt.Result.DELAYED, "")
+                    new NotificationDeliveryAttempt("c", "m", attempt, now, NotificationDeliveryAttempt.Result.DELAYED, "")
                         .retryAt())
                 .contains(now.plusSeconds(seconds)));
     assertThat(
-            new DeliveryAttempt("c", "m", 12, now, DeliveryAttempt.Result.GIVEN_UP, "").retryAt())
+            new NotificationDeliveryAttempt("c", "m", 12, now, NotificationDeliveryAttempt.Result.GIVEN_UP, "").retryAt())
         .isEmpty();
   }
 }

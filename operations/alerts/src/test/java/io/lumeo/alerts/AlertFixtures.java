@@ -1,8 +1,8 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.channel.AlertJson;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryException;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryException;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.channel.Secret;
@@ -29,21 +29,21 @@ import tools.jackson.databind.json.JsonMapper;
 public final class AlertFixtures {
   public static final Instant AT = Instant.parse("2026-03-01T12:00:00Z");
 
-  public static final ChannelContext CONTEXT =
+  public static final NotificationChannelContext CONTEXT =
       context((_, _, _) -> new ProgramRunner.ExitResult(0, ""), () -> AT);
 
   private AlertFixtures() {}
 
-  public static AlertMessage firing(String lv) {
+  public static AlertNotificationBatch firing(String lv) {
     return message(notice(AlertNotification.Kind.FIRING, lv));
   }
 
-  public static AlertMessage resolved(String lv) {
+  public static AlertNotificationBatch resolved(String lv) {
     return message(notice(AlertNotification.Kind.RESOLVED, lv));
   }
 
-  public static AlertMessage message(AlertNotification... notices) {
-    return new AlertMessage("1772366400000-00ff", AT, List.of(notices));
+  public static AlertNotificationBatch message(AlertNotification... notices) {
+    return new AlertNotificationBatch("1772366400000-00ff", AT, List.of(notices));
   }
 
   public static AlertNotification notice(AlertNotification.Kind kind, String lv) {
@@ -72,13 +72,13 @@ public final class AlertFixtures {
   }
 
   /// Returns a context that resolves inline secrets.
-  public static ChannelContext context(ProgramRunner programs, InstantSource clock) {
-    return new ChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
+  public static NotificationChannelContext context(ProgramRunner programs, InstantSource clock) {
+    return new NotificationChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
   }
 
   /// A channel that records or rejects messages.
   static final class RecordingChannel implements NotificationChannel {
-    final List<AlertMessage> messages = new ArrayList<>();
+    final List<AlertNotificationBatch> messages = new ArrayList<>();
     private final String name;
     private final boolean wantsWhatStands;
     int refusals;
@@ -105,13 +105,13 @@ public final class AlertFixtures {
     }
 
     @Override
-    public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
+    public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
       if (failsPermanently) {
-        throw DeliveryException.permanent("never");
+        throw NotificationDeliveryException.permanent("never");
       }
       if (refusals > 0) {
         refusals--;
-        throw DeliveryException.temporary("not now");
+        throw NotificationDeliveryException.temporary("not now");
       }
       messages.add(message);
     }
@@ -122,7 +122,7 @@ public final class AlertFixtures {
     }
 
     List<String> subjects() {
-      return messages.stream().map(AlertMessage::subject).toList();
+      return messages.stream().map(AlertNotificationBatch::subject).toList();
     }
   }
 

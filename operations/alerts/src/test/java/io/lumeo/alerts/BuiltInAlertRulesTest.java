@@ -259,7 +259,7 @@ class BuiltInAlertRulesTest {
 
   @Test
   void prometheusRulesNameTheHostForHostCommands() {
-    assertThat(PrometheusRules.yaml(BuiltInAlertRules.defaults()))
+    assertThat(PrometheusRuleRenderer.yaml(BuiltInAlertRules.defaults()))
         .contains("vgs {{ $labels.vg }} # read-only; run it on host {{ $labels.host }}")
         .contains("diagnose {{ $labels.host }} # read-only\"")
         .contains("journalctl -u lumeo-agent -n 50 # read-only\"");

@@ -133,7 +133,7 @@ class RemedyPlannerTest {
     var statuses =
         new HealthOverview(rules.rules(), AlertEvaluator.known(full.state(), rules, NOW));
     assertThat(statuses.of("db1", InventoryFixtures.db1().pool("pool-uuid").orElseThrow()))
-        .isEqualTo(DisplayStatus.CRITICAL);
+        .isEqualTo(DisplayedHealthStatus.CRITICAL);
     assertThat(statuses.fileSystem()).isEqualTo(new UsageThresholds(0.9, 0.95));
 
     // An alert that is about to resolve inhibits nothing.

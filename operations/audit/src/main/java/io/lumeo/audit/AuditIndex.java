@@ -1,7 +1,7 @@
 package io.lumeo.audit;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -55,8 +55,8 @@ public final class AuditIndex {
 
   /// The index in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer version wrote it
-  static AuditIndex open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if a newer version wrote it
+  static AuditIndex open(StateDatabase database) throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return new AuditIndex(database);
   }

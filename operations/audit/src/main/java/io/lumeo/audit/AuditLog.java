@@ -37,7 +37,7 @@ public final class AuditLog implements AutoCloseable {
           "(.*\\.)?(delete|purge|trim|release|extend|add-devices)|(pool|volume|snapshot)\\.change"
               + "|pool\\.check|(grow|plan|remedy)\\..*");
 
-  private final AuditLocation location;
+  private final AuditLogLocation location;
   private final AuditSpaceReserve reserve;
   private final AuditIndex index;
   private final Optional<AuditAnchor> anchor;
@@ -61,7 +61,7 @@ public final class AuditLog implements AutoCloseable {
   private long first;
 
   private AuditLog(
-      AuditLocation location,
+      AuditLogLocation location,
       AuditSpaceReserve reserve,
       StateDatabase state,
       InstantSource clock,
@@ -88,7 +88,7 @@ public final class AuditLog implements AutoCloseable {
   /// @param redaction takes secrets out of every text
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditLocation location,
+      AuditLogLocation location,
       StateDatabase state,
       InstantSource clock,
       RandomGenerator random,
@@ -103,7 +103,7 @@ public final class AuditLog implements AutoCloseable {
   /// @param reserve the space reserved on both disks
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditLocation location,
+      AuditLogLocation location,
       AuditSpaceReserve reserve,
       StateDatabase state,
       InstantSource clock,
@@ -337,7 +337,7 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @throws IOException if the files cannot be read
   public static List<AuditRecord> search(
-      AuditLocation location, StateDatabase state, AuditQuery query) throws IOException {
+      AuditLogLocation location, StateDatabase state, AuditQuery query) throws IOException {
     var index = AuditIndex.view(state);
     var found = new ArrayList<>(index.find(query));
     var first = index.first();
@@ -365,7 +365,7 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @param state the state database; without it only the chain and the anchor are checked
   /// @throws IOException if the files cannot be read
-  public static AuditChainStatus verify(AuditLocation location, Optional<StateDatabase> state)
+  public static AuditChainStatus verify(AuditLogLocation location, Optional<StateDatabase> state)
       throws IOException {
     return AuditLogVerifier.verify(location, state);
   }

@@ -16,7 +16,7 @@ import java.util.Optional;
 final class AuditLogVerifier {
   private static final int HASH_BATCH_SIZE = 100;
 
-  private final AuditLocation location;
+  private final AuditLogLocation location;
   private final Optional<AuditIndex> index;
   private final AuditIndex.Head head;
   private final long firstIndexed;
@@ -30,7 +30,7 @@ final class AuditLogVerifier {
   private Path lastFile;
   private long lastLine;
 
-  private AuditLogVerifier(AuditLocation location, Optional<AuditIndex> index) throws IOException {
+  private AuditLogVerifier(AuditLogLocation location, Optional<AuditIndex> index) throws IOException {
     this.location = location;
     this.index = index;
     // Read before the files: records written meanwhile have no witness yet, and need none.
@@ -43,7 +43,7 @@ final class AuditLogVerifier {
 
   /// Checks twice before reporting damage, since the writer may rotate the file meanwhile.
   /// Tampering shows both times.
-  static AuditChainStatus verify(AuditLocation location, Optional<StateDatabase> state)
+  static AuditChainStatus verify(AuditLogLocation location, Optional<StateDatabase> state)
       throws IOException {
     var first = new AuditLogVerifier(location, state.map(AuditIndex::view)).run();
     return first instanceof AuditChainStatus.Broken

@@ -40,7 +40,7 @@ final class AuditSearch {
   /// The records that fit, the latest first.
   ///
   /// @param before only those with a lower sequence than this
-  static List<AuditRecord> find(AuditLocation location, AuditQuery query, long before)
+  static List<AuditRecord> find(AuditLogLocation location, AuditQuery query, long before)
       throws IOException {
     while (true) {
       try {

@@ -1,8 +1,8 @@
 package io.lumeo.audit;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +18,9 @@ import java.util.TreeMap;
 final class AuditLogFixture implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
-  final AuditLocation place;
+  final AuditLogLocation place;
   final Path directory;
-  final StateLocation state;
+  final StateDatabaseLocation state;
   private final Random random = new Random(7);
   private Instant now = START;
   private StateDatabase database;
@@ -30,12 +30,12 @@ final class AuditLogFixture implements AutoCloseable {
     this(directory, new SqliteFile(directory.resolve("state.db")), anchored, rotateAtBytes);
   }
 
-  AuditLogFixture(Path directory, StateLocation state, boolean anchored, long rotateAtBytes)
+  AuditLogFixture(Path directory, StateDatabaseLocation state, boolean anchored, long rotateAtBytes)
       throws IOException {
     this.directory = directory;
     this.state = state;
     this.place =
-        new AuditLocation(
+        new AuditLogLocation(
             directory.resolve("log/audit.jsonl"),
             anchored ? Optional.of(directory.resolve("anchor")) : Optional.empty(),
             rotateAtBytes);

@@ -105,7 +105,7 @@ class AuditLogTest {
       assertThat(journal.verify()).isEqualTo(new AuditChainStatus.Intact(0, 0, 0));
       assertThat(journal.log().find(AuditQuery.latest(5))).isEmpty();
     }
-    var nowhere = new AuditLocation(directory.resolve("no/audit"), Optional.empty(), 1);
+    var nowhere = new AuditLogLocation(directory.resolve("no/audit"), Optional.empty(), 1);
     assertThat(AuditLog.verify(nowhere, Optional.empty()))
         .isEqualTo(new AuditChainStatus.Intact(0, 0, 0));
   }

@@ -2,9 +2,9 @@ package io.lumeo.audit;
 
 import io.lumeo.state.PostgresAddress;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ final class AuditWriterProcess {
   private AuditWriterProcess() {}
 
   /// Starts a process that appends the given number of records.
-  static Process start(AuditLocation place, StateLocation state, Path output, int count)
+  static Process start(AuditLogLocation place, StateDatabaseLocation state, Path output, int count)
       throws IOException {
     return new ProcessBuilder(
             List.of(
@@ -38,7 +38,7 @@ final class AuditWriterProcess {
         .start();
   }
 
-  private static StateLocation state(String text) {
+  private static StateDatabaseLocation state(String text) {
     return text.startsWith("postgresql:")
         ? new PostgresDatabase(
             PostgresAddress.parse(text),
@@ -50,7 +50,7 @@ final class AuditWriterProcess {
   /// The entry point.
   public static void main(String[] arguments) throws IOException {
     var place =
-        new AuditLocation(
+        new AuditLogLocation(
             Path.of(arguments[0]),
             Optional.of(Path.of(arguments[1])),
             Long.parseLong(arguments[2]));

@@ -1,8 +1,8 @@
 package io.lumeo.audit;
 
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.util.Optional;
 /// Runs the inherited tests against PostgreSQL.
 @Nightly
 class ConcurrentAuditWritersInPostgresIT extends ConcurrentAuditWritersTest {
-  private final StateLocation place =
+  private final StateDatabaseLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),

@@ -50,7 +50,7 @@ class TamperingTest {
   private AuditChainStatus.Broken broken() throws IOException {
     var byState =
         AuditLog.verify(
-            new AuditLocation(journal.file(), Optional.empty(), 1),
+            new AuditLogLocation(journal.file(), Optional.empty(), 1),
             Optional.of(journal.database()));
     var byAnchor = AuditLog.verify(journal.place, Optional.empty());
     assertThat(byState).isInstanceOf(AuditChainStatus.Broken.class);
@@ -180,7 +180,7 @@ class TamperingTest {
     rewrite(changed);
     assertThat(
             AuditLog.verify(
-                new AuditLocation(journal.file(), Optional.empty(), 1), Optional.empty()))
+                new AuditLogLocation(journal.file(), Optional.empty(), 1), Optional.empty()))
         .isEqualTo(new AuditChainStatus.Intact(RECORDS, RECORDS, 0));
     assertThat(broken().line()).isEqualTo(from + 1);
   }

@@ -5,8 +5,8 @@ import static io.lumeo.common.text.YamlWriter.quoted;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigErrorText;
-import io.lumeo.configuration.syntax.ConfigFileText;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.configuration.syntax.SourcePosition;
 import io.lumeo.configuration.syntax.YamlNode;
@@ -62,7 +62,7 @@ public final class AutoscalerConfigImporter {
   private AutoscalerConfigImporter() {}
 
   /// Converts a file.
-  public static ImportResult convert(ConfigFileText source) {
+  public static ImportResult convert(ConfigSourceFile source) {
     var conversion = new AutoscalerConfigImporter();
     BoundedYamlParser.parseAny(source, conversion.errors).ifPresent(conversion::collect);
     if (conversion.targets.isEmpty() && conversion.errors.isEmpty()) {
@@ -164,7 +164,7 @@ public final class AutoscalerConfigImporter {
     }
     try {
       if (value instanceof YamlNode.Scalar scalar) {
-        return Optional.of(ConfigTypes.PATH.parser().parse(scalar.text()).toString());
+        return Optional.of(ConfigScalarTypes.PATH.parser().parse(scalar.text()).toString());
       }
     } catch (InvalidConfigValueException wrong) {
       addError(value.position(), "mount_point " + wrong.message());
@@ -191,7 +191,7 @@ public final class AutoscalerConfigImporter {
     return Optional.empty();
   }
 
-  private String write(ConfigFileText source) {
+  private String write(ConfigSourceFile source) {
     var yaml = new StringBuilder();
     yaml.append("# Converted from %s.%n".formatted(ConfigErrorText.sanitize(source.file())));
     yaml.append(

@@ -5,8 +5,8 @@ import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.AlertsConfigSection;
 import io.lumeo.configuration.settings.AuditSettings;
-import io.lumeo.configuration.settings.ChannelsConfigSection;
-import io.lumeo.configuration.settings.DatabaseSettings;
+import io.lumeo.configuration.settings.AlertChannelsConfigSection;
+import io.lumeo.configuration.settings.StateDatabaseSettings;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MetricsSettings;
@@ -19,11 +19,11 @@ import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.storage.StorageSystemException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 /// @param file the main file, absolute; empty if it was not read from one
 public record Configuration(
     Path state,
-    Optional<DatabaseSettings> database,
+    Optional<StateDatabaseSettings> database,
     AuditSettings audit,
     List<HostSettings> hosts,
     List<PolicySettings> policies,
@@ -62,15 +62,15 @@ public record Configuration(
   public static final ConfigSection<Configuration> SECTION =
       ConfigSection.of(
               Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
-          .withDefault("state", ConfigTypes.PATH, "/var/lib/lumeo", "the state directory")
+          .withDefault("state", ConfigScalarTypes.PATH, "/var/lib/lumeo", "the state directory")
           .optional(
               "database",
-              DatabaseSettings.ADDRESS,
+              StateDatabaseSettings.ADDRESS,
               "a PostgreSQL database to use instead of the SQLite file in the state"
                   + " directory; takes effect after a restart")
           .secret(
               "databasePassword",
-              ConfigTypes.SECRET,
+              ConfigScalarTypes.SECRET,
               "the database password (default: from PGPASSFILE or ~/.pgpass)",
               "a file containing the database password")
           .section("audit", AuditSettings.SECTION, "in /var/log/lumeo", "audit log settings")
@@ -104,7 +104,7 @@ public record Configuration(
               AlertsConfigSection.SECTION,
               "see the section",
               "alert rules, routing and silences")
-          .list("channels", ChannelsConfigSection.SHAPE, "notification channels")
+          .list("channels", AlertChannelsConfigSection.SHAPE, "notification channels")
           .list("reports", ReportSettings.SECTION, "scheduled reports")
           .section(
               "metrics", MetricsSettings.SECTION, "port 9846", "the Prometheus metrics endpoint")
@@ -113,10 +113,10 @@ public record Configuration(
               ServerSettings.SECTION,
               "listen on 127.0.0.1:9000 and serve no pool",
               "settings of the API and console server")
-          .computed("database", DatabaseSettings::of)
+          .computed("database", StateDatabaseSettings::of)
           .computed("policies", Configuration::policiesOf)
           .computed("file", _ -> Optional.empty())
-          .withCheck(DatabaseSettings::check);
+          .withCheck(StateDatabaseSettings::check);
 
   /// Returns a copy that records its main file.
   public Configuration withFile(Path main) {
@@ -187,10 +187,10 @@ public record Configuration(
   /// Returns the location of the state database.
   ///
   /// @param secrets reads the database password on demand
-  public StateLocation stateLocation(SecretReader secrets) {
+  public StateDatabaseLocation stateLocation(SecretReader secrets) {
     var sqlite = state.resolve("state.db");
     return database
-        .<StateLocation>map(named ->
+        .<StateDatabaseLocation>map(named ->
             new PostgresDatabase(
                 named.address(),
                 () ->

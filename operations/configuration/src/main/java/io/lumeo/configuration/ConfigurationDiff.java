@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import com.github.difflib.UnifiedDiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiff;
 import com.github.difflib.patch.Patch;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.SecretMasker;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,7 +15,7 @@ public final class ConfigurationDiff {
   private ConfigurationDiff() {}
 
   /// Concatenates the files, each under its name.
-  public static String show(List<ConfigFileText> sources) {
+  public static String show(List<ConfigSourceFile> sources) {
     var shown = new StringBuilder();
     for (var source : sources) {
       shown.append("# %s\n".formatted(source.file())).append(SecretMasker.mask(source));
@@ -31,10 +31,10 @@ public final class ConfigurationDiff {
   /// @param fromName the label of the old side, such as `version 3`
   /// @param toName the label of the new side
   public static String between(
-      String fromName, List<ConfigFileText> from, String toName, List<ConfigFileText> to) {
+      String fromName, List<ConfigSourceFile> from, String toName, List<ConfigSourceFile> to) {
     var diff = new StringBuilder();
     for (var file :
-        Stream.concat(from.stream(), to.stream()).map(ConfigFileText::file).distinct().toList()) {
+        Stream.concat(from.stream(), to.stream()).map(ConfigSourceFile::file).distinct().toList()) {
       var old = find(from, file);
       var now = find(to, file);
       // The real lines are compared and the masked ones shown, so a changed secret is a changed
@@ -56,10 +56,10 @@ public final class ConfigurationDiff {
   }
 
   /// A file that one side lacks counts as empty.
-  private static ConfigFileText find(List<ConfigFileText> sources, String file) {
+  private static ConfigSourceFile find(List<ConfigSourceFile> sources, String file) {
     return sources.stream()
         .filter(source -> source.file().equals(file))
         .findFirst()
-        .orElse(new ConfigFileText(file, ""));
+        .orElse(new ConfigSourceFile(file, ""));
   }
 }

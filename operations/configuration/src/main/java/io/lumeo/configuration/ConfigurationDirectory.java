@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.common.DurableFiles;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,8 +49,8 @@ public final class ConfigurationDirectory {
   /// Reads the files as they are now.
   ///
   /// @throws IOException if one cannot be read, or is not text
-  public List<ConfigFileText> read() throws IOException {
-    var sources = new ArrayList<ConfigFileText>();
+  public List<ConfigSourceFile> read() throws IOException {
+    var sources = new ArrayList<ConfigSourceFile>();
     sources.add(read(mainName(), main));
     for (var file : dropInFiles()) {
       sources.add(read(DROP_IN_DIRECTORY + "/" + file.getFileName(), file));
@@ -62,7 +62,7 @@ public final class ConfigurationDirectory {
   /// removed.
   ///
   /// @throws IOException if one cannot be written; those before it are then new already
-  public void replace(List<ConfigFileText> sources) throws IOException {
+  public void replace(List<ConfigSourceFile> sources) throws IOException {
     for (var source : sources) {
       var file = file(source);
       if (!hasContent(file, source.text())) {
@@ -80,7 +80,7 @@ public final class ConfigurationDirectory {
   ///
   /// @throws StorageSystemException if a directory is not writable
   /// @throws IOException if the current files cannot be read
-  public void checkReplaceable(List<ConfigFileText> sources)
+  public void checkReplaceable(List<ConfigSourceFile> sources)
       throws StorageSystemException, IOException {
     var changed = new ArrayList<>(dropInFiles());
     for (var source : sources) {
@@ -101,7 +101,7 @@ public final class ConfigurationDirectory {
     }
   }
 
-  private Path file(ConfigFileText source) {
+  private Path file(ConfigSourceFile source) {
     var name = source.file();
     if (!name.startsWith(DROP_IN_DIRECTORY + "/")) {
       return main; // under whatever name it had when it was recorded
@@ -136,7 +136,7 @@ public final class ConfigurationDirectory {
     return name.endsWith(".yaml") && !name.startsWith(".");
   }
 
-  private static ConfigFileText read(String name, Path file) throws IOException {
+  private static ConfigSourceFile read(String name, Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException(
           "%s does not exist; specify the configuration file with --config".formatted(file));
@@ -150,7 +150,7 @@ public final class ConfigurationDirectory {
         throw new IOException("%s is larger than %d bytes".formatted(file, MAX_BYTES));
       }
       var text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return new ConfigFileText(name, text);
+      return new ConfigSourceFile(name, text);
     } catch (CharacterCodingException e) {
       throw new IOException("%s is not UTF-8 text".formatted(file), e);
     }

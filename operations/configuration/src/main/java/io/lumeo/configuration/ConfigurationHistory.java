@@ -2,9 +2,9 @@ package io.lumeo.configuration;
 
 import io.lumeo.common.Sha256;
 import io.lumeo.configuration.syntax.ConfigErrorText;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -54,9 +54,9 @@ public final class ConfigurationHistory {
 
   /// The history in a state file that is open for writing.
   ///
-  /// @throws StateException if a newer version wrote it
+  /// @throws StateDatabaseException if a newer version wrote it
   public static ConfigurationHistory open(StateDatabase database, InstantSource clock)
-      throws StateException {
+      throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ConfigurationHistory(database, clock);
   }
@@ -75,7 +75,7 @@ public final class ConfigurationHistory {
   private record Attribution(String author, String reason) {}
 
   /// Records the author of `sources` for the process that is about to apply them.
-  public void announce(List<ConfigFileText> sources, String author, String reason) {
+  public void announce(List<ConfigSourceFile> sources, String author, String reason) {
     database.write(handle ->
         handle.execute(
             "INSERT INTO configuration_change VALUES (?, ?, ?) ON CONFLICT (hash)"
@@ -88,7 +88,7 @@ public final class ConfigurationHistory {
   /// Records `sources` as the current version, unless they already are.
   ///
   /// @param author unless another author was [announced][#announce] for them
-  public Version record(List<ConfigFileText> sources, String author, String reason) {
+  public Version record(List<ConfigSourceFile> sources, String author, String reason) {
     var hash = hash(sources);
     return database.write(handle -> {
       var change = announced(handle, hash).orElse(new Attribution(author, reason));
@@ -113,7 +113,7 @@ public final class ConfigurationHistory {
       Handle handle,
       int number,
       String hash,
-      List<ConfigFileText> sources,
+      List<ConfigSourceFile> sources,
       String author,
       String reason) {
     var version =
@@ -160,20 +160,20 @@ public final class ConfigurationHistory {
   }
 
   /// The files of a version, unmasked; empty if there is no such version.
-  public Optional<List<ConfigFileText>> sources(int number) {
-    List<ConfigFileText> found =
+  public Optional<List<ConfigSourceFile>> sources(int number) {
+    List<ConfigSourceFile> found =
         database.read(handle ->
             handle
                 .select(
                     "SELECT file, text FROM configuration_file WHERE version = ? ORDER BY position",
                     number)
                 .map((row, context) ->
-                    new ConfigFileText(row.getString("file"), row.getString("text")))
+                    new ConfigSourceFile(row.getString("file"), row.getString("text")))
                 .list());
     return found.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(found));
   }
 
-  private static String hash(List<ConfigFileText> sources) {
+  private static String hash(List<ConfigSourceFile> sources) {
     var all = new StringBuilder();
     // A zero ends each part, so that no two lists of files give the same bytes.
     sources.forEach(source -> all.append(source.file() + "\0" + source.text() + "\0"));

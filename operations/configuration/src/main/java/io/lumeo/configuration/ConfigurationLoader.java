@@ -1,7 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +79,7 @@ public final class ConfigurationLoader {
     }
   }
 
-  private ReloadResult apply(List<ConfigFileText> sources, String author, String reason)
+  private ReloadResult apply(List<ConfigSourceFile> sources, String author, String reason)
       throws IOException {
     return switch (reader.read(sources)) {
       case ConfigParseResult.Invalid(var errors) -> new ReloadResult.Refused(errors);
@@ -93,7 +93,7 @@ public final class ConfigurationLoader {
   }
 
   private ConfigurationHistory.Version record(
-      List<ConfigFileText> sources, String author, String reason) throws IOException {
+      List<ConfigSourceFile> sources, String author, String reason) throws IOException {
     try {
       return history.record(sources, author, reason);
     } catch (RuntimeException full) {

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
 import io.lumeo.configuration.syntax.ConfigError;
 import io.lumeo.configuration.syntax.ConfigErrorText;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.SourcePosition;
 import io.lumeo.configuration.syntax.YamlNode;
@@ -20,12 +20,12 @@ public final class ConfigurationReader {
 
   /// Parses the files in order. Lists are concatenated and mappings are merged; any other key
   /// defined in two files is an error.
-  public ConfigParseResult read(List<ConfigFileText> sources) {
+  public ConfigParseResult read(List<ConfigSourceFile> sources) {
     return read(sources, () -> false);
   }
 
   /// Parses the files, and stops with an error once `cancelled` returns true.
-  public ConfigParseResult read(List<ConfigFileText> sources, BooleanSupplier cancelled) {
+  public ConfigParseResult read(List<ConfigSourceFile> sources, BooleanSupplier cancelled) {
     var errors = new ArrayList<ConfigError>();
     var merged =
         sources.stream()

@@ -5,7 +5,7 @@ import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.VolumeSelector;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Each edit returns the new files, which the caller validates and applies.
 ///
 /// @param configuration the parsed form of `sources`
-public record PolicyEditor(List<ConfigFileText> sources, Configuration configuration) {
+public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configuration) {
   private static final String FILE = "conf.d/policies.yaml";
   private static final String HEADER = "# Written by the command line and the console.\npolicies:";
   private static final List<Object> POLICIES = List.of("policies");
@@ -88,7 +88,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   /// @param removedIds the ids of removed policies whose snapshots remain. A policy knows its
   ///   snapshots by its id, so a new one with such an id would delete them
   /// @throws StorageSystemException.Refused if the id is taken, or a policy does the same already
-  public List<ConfigFileText> add(String id, PolicyChange requested, Set<String> removedIds)
+  public List<ConfigSourceFile> add(String id, PolicyChange requested, Set<String> removedIds)
       throws StorageSystemException {
     var schedule = Objects.requireNonNull(requested.schedule());
     for (var other : configuration.policies()) {
@@ -135,7 +135,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   /// @param to the destination host
   /// @param pool the destination pool; empty if the host has only one
   /// @throws StorageSystemException.Refused if the volume is already being migrated
-  public List<ConfigFileText> addMigration(
+  public List<ConfigSourceFile> addMigration(
       String id,
       PolicyChange requested,
       MigrationSettings migration,
@@ -163,20 +163,20 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
     return append(policy);
   }
 
-  private List<ConfigFileText> append(Map<String, Object> policy) throws StorageSystemException {
+  private List<ConfigSourceFile> append(Map<String, Object> policy) throws StorageSystemException {
     var file = sources.stream().filter(source -> source.file().equals(FILE)).findFirst();
     if (file.isPresent()) {
       return with(new YamlEditor(file.get()).append(POLICIES, policy).source());
     }
     var lines = String.join("\n    ", YamlEditor.entries(policy));
-    return with(new ConfigFileText(FILE, HEADER + "\n  - " + lines + "\n"));
+    return with(new ConfigSourceFile(FILE, HEADER + "\n  - " + lines + "\n"));
   }
 
   /// Updates a policy.
   ///
   /// @throws StorageSystemException if the policy does not exist, the volume of a migration would
   ///   change, or the file cannot be edited safely
-  public List<ConfigFileText> change(String id, PolicyChange requested)
+  public List<ConfigSourceFile> change(String id, PolicyChange requested)
       throws StorageSystemException {
     var policy = configuration.policy(id);
     if (policy.migration().isPresent()
@@ -202,7 +202,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   /// The files without a policy. Its snapshots are not touched.
   ///
   /// @throws StorageSystemException.Refused for a migration, whose volume may be fenced
-  public List<ConfigFileText> remove(String id) throws StorageSystemException {
+  public List<ConfigSourceFile> remove(String id) throws StorageSystemException {
     if (configuration.policy(id).migration().isPresent()) {
       throw new StorageSystemException.Refused(
           "policy '%s' is a migration".formatted(id),
@@ -215,7 +215,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   ///
   /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited
   ///   safely
-  public List<ConfigFileText> forceRemove(String id) throws StorageSystemException {
+  public List<ConfigSourceFile> forceRemove(String id) throws StorageSystemException {
     var location = locate(configuration.policy(id).id());
     var file = location.file().remove(POLICIES, location.index()).source();
     boolean isEmpty =
@@ -280,7 +280,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
   }
 
   /// Returns the files in read order, with this one added or replaced.
-  private List<ConfigFileText> with(ConfigFileText file) {
+  private List<ConfigSourceFile> with(ConfigSourceFile file) {
     var all = new ArrayList<>(sources);
     all.replaceAll(source -> source.file().equals(file.file()) ? file : source);
     if (!all.contains(file)) {
@@ -288,7 +288,7 @@ public record PolicyEditor(List<ConfigFileText> sources, Configuration configura
     }
     return Stream.concat(
             Stream.of(all.getFirst()),
-            all.stream().skip(1).sorted(Comparator.comparing(ConfigFileText::file)))
+            all.stream().skip(1).sorted(Comparator.comparing(ConfigSourceFile::file)))
         .toList();
   }
 }

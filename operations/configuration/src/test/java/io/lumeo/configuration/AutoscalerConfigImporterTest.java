@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.policies.SizeOrPercent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class AutoscalerConfigImporterTest {
 
   @Test
   void producesValidConfiguration() {
-    var imported = AutoscalerConfigImporter.convert(new ConfigFileText("targets.yaml", YAML));
+    var imported = AutoscalerConfigImporter.convert(new ConfigSourceFile("targets.yaml", YAML));
     assertThat(imported.errors()).isEmpty();
     assertThat(imported.yaml())
         .isEqualTo(
@@ -88,7 +88,7 @@ class AutoscalerConfigImporterTest {
             "[%s]",
             "{\"filesystems\": [%s]}", "{\"targets\": {\"home\": %s}}", "{\"home\": %s}", "%s")) {
       var imported =
-          AutoscalerConfigImporter.convert(new ConfigFileText("a.json", form.formatted(entry)));
+          AutoscalerConfigImporter.convert(new ConfigSourceFile("a.json", form.formatted(entry)));
       assertThat(imported.errors()).as(form).isEmpty();
       var rule = SampleConfig.valid(imported.yaml()).growth().getFirst();
       assertThat(rule.thresholdPercent()).as(form).isEqualTo(90);
@@ -97,7 +97,7 @@ class AutoscalerConfigImporterTest {
     assertThat(
             SampleConfig.valid(
                     AutoscalerConfigImporter.convert(
-                            new ConfigFileText(
+                            new ConfigSourceFile(
                                 "a", "interval_seconds: 99999\nv: [{lv_path: vg/a}]"))
                         .yaml())
                 .monitors()
@@ -109,7 +109,7 @@ class AutoscalerConfigImporterTest {
   void reportsAndSkipsInvalidEntries() {
     var imported =
         AutoscalerConfigImporter.convert(
-            new ConfigFileText(
+            new ConfigSourceFile(
                 "bad.yaml",
                 """
                 - lv_path: /dev/sda
@@ -146,10 +146,10 @@ class AutoscalerConfigImporterTest {
   @Test
   void reportsFileWithoutEntries() {
     var imported =
-        AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
+        AutoscalerConfigImporter.convert(new ConfigSourceFile("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
     assertThat(imported.errors()).singleElement().asString().contains("no entry with an lv_path");
     assertThat(SampleConfig.valid(imported.yaml()).growth()).isEmpty();
-    assertThat(AutoscalerConfigImporter.convert(new ConfigFileText("a.yaml", "a: [")).errors())
+    assertThat(AutoscalerConfigImporter.convert(new ConfigSourceFile("a.yaml", "a: [")).errors())
         .isNotEmpty();
   }
 }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class ConfigurationLoaderTest {
   private ConfigurationLoader source;
 
   /// The location of the state database.
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
 
@@ -203,7 +203,7 @@ class ConfigurationLoaderTest {
       Files.createFile(more.resolve("%03d.yaml".formatted(i)));
     }
     assertThatThrownBy(reader::read).hasMessageContaining("has more than 200 files");
-    var outside = List.of(new ConfigFileText("conf.d/../../x.yaml", ""));
+    var outside = List.of(new ConfigSourceFile("conf.d/../../x.yaml", ""));
     assertThatThrownBy(() -> reader.replace(outside))
         .hasMessageContaining("is not a configuration file");
   }
@@ -213,15 +213,15 @@ class ConfigurationLoaderTest {
     Files.delete(more);
     write("state: /a\n");
     assertThat(new ConfigurationDirectory(main).read())
-        .containsExactly(new ConfigFileText("lumeo.yaml", "state: /a\n"));
+        .containsExactly(new ConfigSourceFile("lumeo.yaml", "state: /a\n"));
   }
 
   /// Root may write every directory, so a file stands in the way.
   @Test
   void onlyTheFilesThatWouldChangeMustBeWritable(@TempDir Path other) throws Exception {
     var files = new ConfigurationDirectory(Files.writeString(other.resolve("lumeo.yaml"), "a"));
-    var changed = new ConfigFileText("lumeo.yaml", "b");
-    var more = List.of(changed, new ConfigFileText("conf.d/more.yaml", "c"));
+    var changed = new ConfigSourceFile("lumeo.yaml", "b");
+    var more = List.of(changed, new ConfigSourceFile("conf.d/more.yaml", "c"));
     files.checkReplaceable(more);
     Files.createFile(other.resolve("conf.d"));
 

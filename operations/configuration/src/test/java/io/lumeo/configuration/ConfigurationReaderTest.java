@@ -21,17 +21,17 @@ import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.configuration.syntax.BoundedYamlParser;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.MinFreeSpaceRule;
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
-import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -129,7 +129,7 @@ class ConfigurationReaderTest {
                 ZoneId.of("Europe/Berlin"),
                 Duration.ofMinutes(2),
                 Optional.of(Duration.ofMinutes(30))));
-    assertThat(databases.retention().count(RetentionPeriod.HOUR)).isEqualTo(24);
+    assertThat(databases.retention().count(RetentionCalendarPeriod.HOUR)).isEqualTo(24);
     assertThat(databases.retention().limit()).isEqualTo(200);
     assertThat(databases.snapshot().kind()).isEqualTo(SnapshotSettings.Kind.THIN);
     assertThat(databases.minimumFree())
@@ -145,7 +145,7 @@ class ConfigurationReaderTest {
     var copies = databases.copies().getFirst();
     assertThat(copies.id()).isEqualTo("databases.on.backup");
     assertThat(copies.pool()).contains("vg1/copies");
-    assertThat(copies.retention().count(RetentionPeriod.DAY)).isEqualTo(30);
+    assertThat(copies.retention().count(RetentionCalendarPeriod.DAY)).isEqualTo(30);
     assertThat(copies.maximumAge()).isEqualTo(Duration.ofDays(2));
     assertThat(read.policyIds()).contains("databases", "databases.on.backup");
     assertThat(read.policiesOn("backup")).hasSize(read.policies().size() + 1);
@@ -632,15 +632,15 @@ class ConfigurationReaderTest {
 
   @Test
   void valuesAreReadWithTheirUnits() throws InvalidConfigValueException {
-    assertThat(ConfigTypes.size("1.5TiB")).isEqualTo(3L << 39);
-    assertThat(ConfigTypes.size("4096B")).isEqualTo(4096);
-    assertThat(ConfigTypes.size("10 GiB")).isEqualTo(10L << 30);
-    assertThat(ConfigTypes.size("10G")).isEqualTo(10L << 30);
-    assertThat(ConfigTypes.duration("1h30m")).isEqualTo(Duration.ofMinutes(90));
-    assertThat(ConfigTypes.duration("2w")).isEqualTo(Duration.ofDays(14));
-    assertThat(ConfigTypes.duration("250ms")).isEqualTo(Duration.ofMillis(250));
+    assertThat(ConfigScalarTypes.size("1.5TiB")).isEqualTo(3L << 39);
+    assertThat(ConfigScalarTypes.size("4096B")).isEqualTo(4096);
+    assertThat(ConfigScalarTypes.size("10 GiB")).isEqualTo(10L << 30);
+    assertThat(ConfigScalarTypes.size("10G")).isEqualTo(10L << 30);
+    assertThat(ConfigScalarTypes.duration("1h30m")).isEqualTo(Duration.ofMinutes(90));
+    assertThat(ConfigScalarTypes.duration("2w")).isEqualTo(Duration.ofDays(14));
+    assertThat(ConfigScalarTypes.duration("250ms")).isEqualTo(Duration.ofMillis(250));
     for (var duration : List.of("0s", "90s", "2m", "3h", "4d", "1500ms")) {
-      assertThat(UnitFormat.format(ConfigTypes.duration(duration))).isEqualTo(duration);
+      assertThat(UnitFormat.format(ConfigScalarTypes.duration(duration))).isEqualTo(duration);
     }
     for (var wrong : List.of("9E", "1.0000001B", "5X", "5XiB", "x", "9999999999EiB", "5")) {
       assertThat(SampleConfig.errors("audit: {rotateAt: '%s'}".formatted(wrong)))

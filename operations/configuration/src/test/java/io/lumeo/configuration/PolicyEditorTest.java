@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.VolumeSelector;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
@@ -38,10 +38,10 @@ class PolicyEditorTest {
     return new PolicyEditor(List.of(SampleConfig.source(text)), SampleConfig.valid(text));
   }
 
-  private static PolicyEditor editor(List<ConfigFileText> sources) {
+  private static PolicyEditor editor(List<ConfigSourceFile> sources) {
     return new PolicyEditor(
         sources,
-        SampleConfig.valid(sources.stream().map(ConfigFileText::text).toArray(String[]::new)));
+        SampleConfig.valid(sources.stream().map(ConfigSourceFile::text).toArray(String[]::new)));
   }
 
   private static PolicyChange change(String schedule, int keep) {

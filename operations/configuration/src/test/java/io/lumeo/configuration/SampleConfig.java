@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,8 +18,8 @@ public final class SampleConfig {
 
   private SampleConfig() {}
 
-  public static ConfigFileText source(String yaml) {
-    return new ConfigFileText(FILE, yaml);
+  public static ConfigSourceFile source(String yaml) {
+    return new ConfigSourceFile(FILE, yaml);
   }
 
   public static String example() throws IOException {
@@ -42,9 +42,9 @@ public final class SampleConfig {
   }
 
   private static ConfigParseResult read(String... files) {
-    var sources = new java.util.ArrayList<ConfigFileText>();
+    var sources = new java.util.ArrayList<ConfigSourceFile>();
     for (int i = 0; i < files.length; i++) {
-      sources.add(new ConfigFileText(i == 0 ? FILE : "conf.d/%d.yaml".formatted(i), files[i]));
+      sources.add(new ConfigSourceFile(i == 0 ? FILE : "conf.d/%d.yaml".formatted(i), files[i]));
     }
     return READER.read(sources);
   }

@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,7 @@ class UnifiedDiffTest {
 
   private static String diff(String from, String to) {
     return ConfigurationDiff.between(
-        "old", List.of(new ConfigFileText("f", from)), "new", List.of(new ConfigFileText("f", to)));
+        "old", List.of(new ConfigSourceFile("f", from)), "new", List.of(new ConfigSourceFile("f", to)));
   }
 
   private static String text(Random random, int lines) {

@@ -28,7 +28,7 @@ public final class Forecaster {
   /// @param history in any order; samples after `now` come from a wrong clock and are ignored
   /// @param events known abrupt changes of the series, in any order
   public static ForecastResult forecast(
-      List<TimeSeriesSample> history, List<UsageEvent> events, Instant now) {
+      List<TimeSeriesSample> history, List<UsageJumpEvent> events, Instant now) {
     var samples = usable(history, now);
     var span =
         samples.isEmpty()

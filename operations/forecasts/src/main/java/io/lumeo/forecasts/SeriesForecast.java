@@ -20,14 +20,14 @@ public final class SeriesForecast implements ForecastResult {
   private final Extrapolation extrapolation;
   private final ForecastBacktest test;
 
-  private final List<SeriesAdjustment> adjustments;
+  private final List<TimeSeriesStepAdjustment> adjustments;
 
   SeriesForecast(
       ResampledSeries series,
       double current,
       Extrapolation extrapolation,
       ForecastBacktest test,
-      List<SeriesAdjustment> adjustments) {
+      List<TimeSeriesStepAdjustment> adjustments) {
     this.series = series;
     this.current = current;
     this.extrapolation = extrapolation;
@@ -75,7 +75,7 @@ public final class SeriesForecast implements ForecastResult {
   }
 
   /// The steps that were taken out of the series, because they will not happen again.
-  public List<SeriesAdjustment> adjustments() {
+  public List<TimeSeriesStepAdjustment> adjustments() {
     return adjustments;
   }
 

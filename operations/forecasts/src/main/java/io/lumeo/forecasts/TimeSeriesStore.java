@@ -1,7 +1,7 @@
 package io.lumeo.forecasts;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -124,8 +124,8 @@ public final class TimeSeriesStore {
 
   /// Opens the store, creating its tables if needed.
   ///
-  /// @throws StateException if the database was written by a newer version
-  public static TimeSeriesStore open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if the database was written by a newer version
+  public static TimeSeriesStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate("samples", SCHEMA);
     return new TimeSeriesStore(database);
   }

@@ -1,7 +1,7 @@
 package io.lumeo.forecasts;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,8 +41,8 @@ public final class TuningResultStore {
 
   /// Opens the store, creating its tables if needed.
   ///
-  /// @throws StateException if the database was written by a newer version
-  public static TuningResultStore open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if the database was written by a newer version
+  public static TuningResultStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate("tuning", SCHEMA);
     return new TuningResultStore(database);
   }

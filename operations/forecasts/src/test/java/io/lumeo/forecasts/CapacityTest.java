@@ -213,8 +213,8 @@ class CapacityTest {
           HealthStatus.ok(),
           Set.of());
 
-  private static OverProvisioning promised() {
-    return OverProvisioning.of(
+  private static OverProvisioningRatio promised() {
+    return OverProvisioningRatio.of(
         new Inventory(
             "host",
             NOW,
@@ -232,7 +232,7 @@ class CapacityTest {
 
   @Test
   void countsProvisionedSizeWithAndWithoutSnapshots() {
-    assertThat(promised()).isEqualTo(new OverProvisioning(1500, 3000, 1000, 2000));
+    assertThat(promised()).isEqualTo(new OverProvisioningRatio(1500, 3000, 1000, 2000));
     assertThat(promised().ratio()).isEqualTo(1.5);
     assertThat(promised().ratioWithSnapshots()).isEqualTo(3);
     assertThat(promised().ratioOfReachable()).isEqualTo(0.75);
@@ -240,7 +240,7 @@ class CapacityTest {
         .isEqualTo(
             "volumes may grow to 1.50 times the pool (3.00 with snapshots, 0.75 times its"
                 + " maximum size); above 1, the pool can fill up before its volumes do");
-    assertThat(new OverProvisioning(5, 5, 0, 0).ratio()).isZero();
+    assertThat(new OverProvisioningRatio(5, 5, 0, 0).ratio()).isZero();
   }
 
   @Test
@@ -254,8 +254,8 @@ class CapacityTest {
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 
-    assertThat(OverProvisioning.of(inventory, cluster, 2000).provisionedBytes()).isEqualTo(3000);
-    assertThat(OverProvisioning.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
+    assertThat(OverProvisioningRatio.of(inventory, cluster, 2000).provisionedBytes()).isEqualTo(3000);
+    assertThat(OverProvisioningRatio.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
     assertThat(traits.replicasFor(Map.of())).isEqualTo(3);
     assertThat(traits.replicasFor(Map.of("replicas", "2"))).isEqualTo(2);
     assertThat(traits.replicasFor(Map.of("replicas", "many"))).isEqualTo(3);

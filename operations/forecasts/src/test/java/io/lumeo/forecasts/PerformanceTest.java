@@ -146,11 +146,11 @@ class PerformanceTest {
 
   @Test
   void iopsDropRequiresDemand() {
-    var rule = PerformanceRule.IopsDrop.defaults();
+    var rule = SlowDeviceRule.IopsDrop.defaults();
     var usual = new WeeklyBaseline.Expectation(1000, 50, 16);
     assertThat(rule.evaluate(loads(400, 8, 0.02), usual, NOW))
         .isEqualTo(
-            new PerformanceRule.Verdict(
+            new SlowDeviceRule.Verdict(
                 true,
                 "400 IOPS over 10 minutes at queue depth 8.0; the baseline for this hour is 1000"));
     assertThat(rule.evaluate(loads(400, 0.2, 0.0005), usual, NOW).violated()).as("idle").isFalse();
@@ -163,10 +163,10 @@ class PerformanceTest {
 
   @Test
   void latencyIsAFaultWhenItStaysOverTheLimit() {
-    var rule = PerformanceRule.HighLatency.defaults();
+    var rule = SlowDeviceRule.HighLatency.defaults();
     assertThat(rule.evaluate(loads(50, 8, 0.15), null, NOW))
         .isEqualTo(
-            new PerformanceRule.Verdict(
+            new SlowDeviceRule.Verdict(
                 true, "latency was at least 150 ms for 5 minutes; the limit is 100 ms"));
     assertThat(rule.evaluate(loads(50, 8, 0.1), null, NOW).violated()).isFalse();
     assertThat(rule.evaluate(loads(0, 0, null), null, NOW).violated()).isFalse();

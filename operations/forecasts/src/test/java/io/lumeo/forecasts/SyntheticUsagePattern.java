@@ -100,14 +100,14 @@ public enum SyntheticUsagePattern {
   }
 
   /// The events that the audit log would contain.
-  List<UsageEvent> events(double until) {
-    var events = new ArrayList<UsageEvent>();
+  List<UsageJumpEvent> events(double until) {
+    var events = new ArrayList<UsageJumpEvent>();
     if (this == STEP && until >= STEP_DAY) {
-      events.add(new UsageEvent(at(STEP_DAY), UsageEvent.Kind.RESTORE));
+      events.add(new UsageJumpEvent(at(STEP_DAY), UsageJumpEvent.Kind.RESTORE));
     }
     if (this == SAWTOOTH) {
       for (var day = 3; day <= until; day += 7) {
-        events.add(new UsageEvent(at(day), UsageEvent.Kind.TRIM));
+        events.add(new UsageJumpEvent(at(day), UsageJumpEvent.Kind.TRIM));
       }
     }
     return events;

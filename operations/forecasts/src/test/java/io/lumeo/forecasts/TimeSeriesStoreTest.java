@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class TimeSeriesStoreTest {
   private TimeSeriesStore samples;
 
   /// The location of the state database.
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -23,7 +23,7 @@ class TuningResultStoreTest {
   private TuningResultStore results;
 
   /// The location of the state database.
-  StateLocation place() {
+  StateDatabaseLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
 

@@ -50,7 +50,7 @@ public record GrowthRule(
   }
 
   /// The default rule: earlier for metadata and snapshot stores, where running full is worse.
-  public static GrowthRule defaults(GrowthTarget target) {
+  public static GrowthRule defaults(AutoExtendTargetKind target) {
     var threshold =
         switch (target) {
           case POOL_DATA, FILE_SYSTEM -> 80;

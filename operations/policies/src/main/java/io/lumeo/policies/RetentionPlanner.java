@@ -72,7 +72,7 @@ public final class RetentionPlanner {
   }
 
   private static boolean isIn(
-      RetentionPeriod bucket, long key, RetentionCandidate snapshot, RetentionPolicy policy) {
+      RetentionCalendarPeriod bucket, long key, RetentionCandidate snapshot, RetentionPolicy policy) {
     var created = snapshot.createdAt();
     return created != null && bucket.key(created.atZone(policy.zone())) == key;
   }
@@ -226,7 +226,7 @@ public final class RetentionPlanner {
     }
 
     /// Keeps one snapshot in each of the last `count` buckets that have any.
-    private void keepBuckets(RetentionPeriod bucket, int count) {
+    private void keepBuckets(RetentionCalendarPeriod bucket, int count) {
       var oldest = policy.pick() == RetentionPolicy.Pick.OLDEST;
       var inOrder = oldest ? candidates.reversed() : candidates;
       var wanted = lastBuckets(bucket, count);
@@ -260,7 +260,7 @@ public final class RetentionPlanner {
     }
 
     /// The keys of the last `count` buckets that have any snapshot, each with its rank from 1.
-    private Map<Long, Integer> lastBuckets(RetentionPeriod bucket, int count) {
+    private Map<Long, Integer> lastBuckets(RetentionCalendarPeriod bucket, int count) {
       var ranks = new HashMap<Long, Integer>();
       for (var candidate : candidates) {
         var key = bucket.key(candidate.time());

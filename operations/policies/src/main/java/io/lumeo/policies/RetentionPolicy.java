@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record RetentionPolicy(
     String id,
     ZoneId zone,
-    Map<RetentionPeriod, Integer> buckets,
+    Map<RetentionCalendarPeriod, Integer> buckets,
     Pick pick,
     int last,
     @Nullable Duration within,
@@ -68,25 +68,25 @@ public record RetentionPolicy(
     }
   }
 
-  private static Map<RetentionPeriod, Integer> sorted(Map<RetentionPeriod, Integer> buckets) {
-    var sorted = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
+  private static Map<RetentionCalendarPeriod, Integer> sorted(Map<RetentionCalendarPeriod, Integer> buckets) {
+    var sorted = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
     sorted.putAll(buckets);
     return Collections.unmodifiableMap(sorted);
   }
 
   /// How many buckets of a kind keep a snapshot; 0 for none.
-  public int count(RetentionPeriod bucket) {
+  public int count(RetentionCalendarPeriod bucket) {
     return buckets.getOrDefault(bucket, 0);
   }
 
   /// The newest of 7 days, 4 weeks and 12 months in UTC, and never fewer than 2.
   public static RetentionPolicy defaults(String id) {
     return of(
-        id, Map.of(RetentionPeriod.DAY, 7, RetentionPeriod.WEEK, 4, RetentionPeriod.MONTH, 12));
+        id, Map.of(RetentionCalendarPeriod.DAY, 7, RetentionCalendarPeriod.WEEK, 4, RetentionCalendarPeriod.MONTH, 12));
   }
 
   /// Keeps the newest snapshot of the given periods in UTC, and at least 2.
-  public static RetentionPolicy of(String id, Map<RetentionPeriod, Integer> buckets) {
+  public static RetentionPolicy of(String id, Map<RetentionCalendarPeriod, Integer> buckets) {
     return new RetentionPolicy(
         id, ZoneOffset.UTC, buckets, Pick.NEWEST, 0, null, 2, Duration.ofHours(6), 1000);
   }

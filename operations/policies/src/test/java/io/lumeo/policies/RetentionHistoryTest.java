@@ -26,14 +26,14 @@ import org.junit.jupiter.api.Test;
 /// Simulates years of retention and compares it with a model that keeps the full history and
 /// identifies periods by name.
 class RetentionHistoryTest {
-  private static final Map<RetentionPeriod, DateTimeFormatter> LABELS =
+  private static final Map<RetentionCalendarPeriod, DateTimeFormatter> LABELS =
       Map.of(
-          RetentionPeriod.HOUR, pattern("uuuu-MM-dd HH xxxxx"),
-          RetentionPeriod.DAY, pattern("uuuu-MM-dd"),
-          RetentionPeriod.WEEK, pattern("YYYY-ww"),
-          RetentionPeriod.MONTH, pattern("uuuu-MM"),
-          RetentionPeriod.QUARTER, pattern("uuuu-Q"),
-          RetentionPeriod.YEAR, pattern("uuuu"));
+          RetentionCalendarPeriod.HOUR, pattern("uuuu-MM-dd HH xxxxx"),
+          RetentionCalendarPeriod.DAY, pattern("uuuu-MM-dd"),
+          RetentionCalendarPeriod.WEEK, pattern("YYYY-ww"),
+          RetentionCalendarPeriod.MONTH, pattern("uuuu-MM"),
+          RetentionCalendarPeriod.QUARTER, pattern("uuuu-Q"),
+          RetentionCalendarPeriod.YEAR, pattern("uuuu"));
 
   /// In Britain weeks are as ISO has them.
   private static DateTimeFormatter pattern(String pattern) {
@@ -94,9 +94,9 @@ class RetentionHistoryTest {
   }
 
   private static RetentionPolicy policy(Random random, ZoneId zone) {
-    var buckets = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
-    buckets.put(List.of(RetentionPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
-    buckets.put(List.of(RetentionPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    var buckets = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
+    buckets.put(List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    buckets.put(List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
     var policy =
         RetentionPolicy.of("nightly", buckets)
             .withZone(zone)
@@ -173,7 +173,7 @@ class RetentionHistoryTest {
       return made.stream().filter(chosen::contains).map(RetentionCandidate::name).toList();
     }
 
-    private List<RetentionCandidate> ofBuckets(RetentionPeriod bucket, int count) {
+    private List<RetentionCandidate> ofBuckets(RetentionCalendarPeriod bucket, int count) {
       var ofLabel = new LinkedHashMap<String, RetentionCandidate>();
       for (var snapshot : made) {
         var label = LABELS.get(bucket).format(created(snapshot).atZone(policy.zone()));

@@ -84,7 +84,7 @@ class RetentionPlannerTest {
     // 23:30 UTC is the next day in Berlin, in winter by one hour and in summer by two.
     var winter = snapshot("winter", "2026-03-28T23:30:00Z");
     var change = snapshot("change", "2026-03-29T22:30:00Z");
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 10));
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 10));
     var utc = RetentionPlanner.plan(List.of(winter, change), policy, NOW.plus(Duration.ofDays(30)));
     var berlin =
         RetentionPlanner.plan(
@@ -102,7 +102,7 @@ class RetentionPlannerTest {
   void theHourThatComesTwiceIsTwoHours() {
     var first = snapshot("first", "2026-10-25T00:15:00Z");
     var second = snapshot("second", "2026-10-25T01:15:00Z");
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.HOUR, 24)).withZone(BERLIN);
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 24)).withZone(BERLIN);
     var plan =
         RetentionPlanner.plan(
             List.of(first, second), policy, Instant.parse("2026-10-25T12:00:00Z"));
@@ -116,10 +116,10 @@ class RetentionPlannerTest {
   @Test
   void latestSnapshotsSurviveSixMonthsOfDowntime() {
     var before = daily(LocalDate.parse("2025-08-01"), 40);
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7));
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 7));
     assertThat(RetentionPlanner.plan(before, policy, NOW).kept()).hasSize(7);
     var byAge =
-        RetentionPolicy.of("nightly", Map.of(RetentionPeriod.HOUR, 1))
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 1))
             .withWithin(Duration.ofDays(3))
             .withLast(3);
     assertThat(reasons(RetentionPlanner.plan(before, byAge, NOW), "2025-09-07"))
@@ -133,7 +133,7 @@ class RetentionPlannerTest {
     snapshots.add(snapshot("after", "2026-03-19T02:00:00Z"));
     var plan =
         RetentionPlanner.plan(
-            snapshots, RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7)), NOW);
+            snapshots, RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 7)), NOW);
     assertThat(names(plan.kept()))
         .containsExactly(
             "after",
@@ -149,7 +149,7 @@ class RetentionPlannerTest {
   @Test
   void quartersAndYearsAreBucketsToo() {
     var policy =
-        RetentionPolicy.of("nightly", Map.of(RetentionPeriod.QUARTER, 3, RetentionPeriod.YEAR, 2));
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.QUARTER, 3, RetentionCalendarPeriod.YEAR, 2));
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2023-01-01"), 1174), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-19", "2025-12-31", "2025-09-30");
     assertThat(reasons(plan, "2025-12-31"))
@@ -159,7 +159,7 @@ class RetentionPlannerTest {
 
   @Test
   void anIsoWeekBelongsToTheYearOfItsThursday() {
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.WEEK, 5));
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.WEEK, 5));
     var plan =
         RetentionPlanner.plan(
             List.of(
@@ -174,7 +174,7 @@ class RetentionPlannerTest {
   @Test
   void theOldestOfABucketIsKeptWhenThatIsWanted() {
     var policy =
-        RetentionPolicy.of("nightly", Map.of(RetentionPeriod.MONTH, 2)).withPick(Pick.OLDEST);
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.MONTH, 2)).withPick(Pick.OLDEST);
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2026-01-01"), 78), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-01", "2026-02-01");
     assertThat(reasons(plan, "2026-03-01"))
@@ -187,7 +187,7 @@ class RetentionPlannerTest {
     var mine = snapshot("called-quite-differently", "2026-03-01T02:00:00Z");
     var theirs = owned("nightly-2026-03-01", "2026-03-01T02:00:00Z", "hourly");
     var nobodys = owned("nightly-2026-03-02", "2026-03-02T02:00:00Z", null);
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.HOUR, 1)).withMinimum(1);
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 1)).withMinimum(1);
     var plan =
         RetentionPlanner.plan(
             List.of(mine, theirs, nobodys, snapshot("newest", "2026-03-03T02:00:00Z")),
@@ -259,7 +259,7 @@ class RetentionPlannerTest {
 
   @Test
   void unreliableSnapshotsDoNotRepresentPeriods() {
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 1)).withMinimum(1);
+    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 1)).withMinimum(1);
     var good = snapshot("good", "2026-03-19T02:00:00Z");
     var merging = with("merging", "2026-03-19T03:00:00Z", Set.of(), Set.of(State.MERGING));
     var invalid = with("invalid", "2026-03-19T04:00:00Z", Set.of(), Set.of(State.INVALID));
@@ -340,7 +340,7 @@ class RetentionPlannerTest {
   void aPolicyThatWouldKeepNothingIsRefused() {
     assertThatThrownBy(() -> RetentionPolicy.of("nightly", Map.of()))
         .hasMessageContaining("would keep nothing");
-    assertThatThrownBy(() -> RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 0)))
+    assertThatThrownBy(() -> RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 0)))
         .hasMessageContaining("give positive numbers");
     assertThatThrownBy(() -> STANDARD.withMinimum(0)).hasMessageContaining("positive numbers");
     assertThatThrownBy(() -> STANDARD.withLimit(12)).hasMessageContaining("raise the limit");

@@ -29,7 +29,7 @@ class SnapshotAdmissionCheckerTest {
   private static final long GIB = 1L << 30;
   private static final Instant NOW = Instant.parse("2026-03-20T12:00:00Z");
   private static final RetentionPolicy POLICY =
-      RetentionPolicy.of("nightly", Map.of(RetentionPeriod.DAY, 7));
+      RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 7));
 
   @Test
   void admitsPoolWithFreeSpace() {
@@ -243,33 +243,33 @@ class SnapshotAdmissionCheckerTest {
   void sizesStoreFromChangeRate() {
     var half = new SizeOrPercent.Percent(20);
     var day = Duration.ofDays(1);
-    assertThat(SnapshotStoreSize.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
+    assertThat(SnapshotCowSize.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
         .isEqualTo(
-            new SnapshotStoreSize(
+            new SnapshotCowSize(
                 36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
-    assertThat(SnapshotStoreSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
+    assertThat(SnapshotCowSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
         .isEqualTo(
-            new SnapshotStoreSize(20 * GIB, "20 %, because the change rate is not known yet"));
-    assertThat(SnapshotStoreSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
+            new SnapshotCowSize(20 * GIB, "20 %, because the change rate is not known yet"));
+    assertThat(SnapshotCowSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
         .isEqualTo(
-            new SnapshotStoreSize(
+            new SnapshotCowSize(
                 100 * GIB,
                 "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
                     + " than its origin"));
-    assertThat(SnapshotStoreSize.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
+    assertThat(SnapshotCowSize.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
         .isEqualTo(
-            new SnapshotStoreSize(
+            new SnapshotCowSize(
                 GIB,
                 "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
                     + " % of its origin"));
     assertThat(
-            SnapshotStoreSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes()
+            SnapshotCowSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes()
                 % (4 * MIB))
         .isZero();
     assertThat(
-            SnapshotStoreSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
+            SnapshotCowSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
         .isEqualTo(Long.MAX_VALUE);
-    assertThat(SnapshotStoreSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
+    assertThat(SnapshotCowSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
   }
 
   private static AdmissionDecision minimumFree(

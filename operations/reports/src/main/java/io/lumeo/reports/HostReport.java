@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.Inventory;
@@ -79,8 +79,8 @@ public record HostReport(
 
   boolean isHealthy() {
     return isReachable
-        && pools.stream().allMatch(pool -> pool.status() == DisplayStatus.OK)
-        && volumes.stream().allMatch(volume -> volume.status() == DisplayStatus.OK);
+        && pools.stream().allMatch(pool -> pool.status() == DisplayedHealthStatus.OK)
+        && volumes.stream().allMatch(volume -> volume.status() == DisplayedHealthStatus.OK);
   }
 
   private static PoolReport pool(

@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.health.HealthStatus;
@@ -21,7 +21,7 @@ public record PoolReport(
     @Nullable SpaceUsage metadata,
     UsageThresholds metadataThresholds,
     HealthStatus health,
-    DisplayStatus status,
+    DisplayedHealthStatus status,
     @Nullable PoolUsageTrend growth) {
 
   static final Comparator<PoolReport> WORST_FIRST =
@@ -41,7 +41,7 @@ public record PoolReport(
   }
 
   /// The worst threshold that its data or metadata have reached.
-  DisplayStatus usageLevel() {
+  DisplayedHealthStatus usageLevel() {
     var level = dataThresholds.status(data.ratio());
     return metadata == null ? level : level.or(metadataThresholds.status(metadata.ratio()));
   }

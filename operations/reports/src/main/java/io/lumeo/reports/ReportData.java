@@ -24,7 +24,7 @@ public record ReportData(
     ZoneId zone,
     List<HostReport> hosts,
     List<ReportedProblem> problems,
-    List<ReportedAction> actions,
+    List<ReportActivityEntry> actions,
     List<CapacityPlan> plans,
     List<ReportedBenchmark> benchmarks) {
 
@@ -91,7 +91,7 @@ public record ReportData(
   record FillingPool(
       HostReport host, PoolReport pool, PoolUsageTrend growth, PoolUsageTrend.FullDateRange full) {}
 
-  List<ReportedAction> actionsNewestFirst() {
-    return actions.stream().sorted(Comparator.comparing(ReportedAction::at).reversed()).toList();
+  List<ReportActivityEntry> actionsNewestFirst() {
+    return actions.stream().sorted(Comparator.comparing(ReportActivityEntry::at).reversed()).toList();
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.reports;
 import static io.lumeo.reports.ReportRenderer.Text.name;
 import static io.lumeo.reports.ReportRenderer.Text.plain;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Severity;
@@ -69,20 +69,20 @@ final class ReportLayout {
         .filter(PoolReport::isFull)
         .findFirst()
         .map(pool -> new Figure("now", pool.name() + " is out of space"))
-        .or(() -> withoutDate(DisplayStatus.CRITICAL))
+        .or(() -> withoutDate(DisplayedHealthStatus.CRITICAL))
         .or(() ->
             data.firstToBeFull().stream()
                 .findFirst()
                 .map(first ->
                     new Figure(date(first.full().early()), first.pool().name() + " may be full")))
-        .or(() -> withoutDate(DisplayStatus.WARNING))
+        .or(() -> withoutDate(DisplayedHealthStatus.WARNING))
         .orElseGet(() ->
             new Figure(
                 data.hasAllForecasts() ? "none" : "not known yet", "pools forecast to fill up"));
   }
 
   /// The fullest pool that is at this level and has no date.
-  private Optional<Figure> withoutDate(DisplayStatus level) {
+  private Optional<Figure> withoutDate(DisplayedHealthStatus level) {
     return data.pools()
         .filter(pool -> pool.usageLevel() == level)
         .filter(pool -> pool.growth() == null || pool.growth().full() == null)
@@ -385,13 +385,13 @@ final class ReportLayout {
   }
 
   /// The reason if the health is bad, else the status by the alerts.
-  private static Text health(HealthStatus health, DisplayStatus status) {
+  private static Text health(HealthStatus health, DisplayedHealthStatus status) {
     var word =
         (health.isOk() ? status.name() : health.state().name())
             .toLowerCase(Locale.ROOT)
             .replace('_', ' ');
     return new Text(
         health.message().isEmpty() ? word : word + ": " + health.reason(),
-        status == DisplayStatus.OK && !health.isOk() ? Style.WARN : Style.of(status));
+        status == DisplayedHealthStatus.OK && !health.isOk() ? Style.WARN : Style.of(status));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ abstract class ReportRenderer {
     WARN,
     BAD;
 
-    static Style of(DisplayStatus status) {
+    static Style of(DisplayedHealthStatus status) {
       return switch (status) {
         case OK -> GOOD;
         case WARNING -> WARN;

@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.Volume;
@@ -24,7 +24,7 @@ public record VolumeReport(
     @Nullable SpaceUsage fileSystem,
     UsageThresholds thresholds,
     HealthStatus health,
-    DisplayStatus status) {
+    DisplayedHealthStatus status) {
 
   static final Comparator<VolumeReport> WORST_FIRST =
       Comparator.comparing(

@@ -61,7 +61,7 @@ final class SampleReport {
                 List.of("lvextend -L +10G vg0/pool0", "fstrim -av", "Stop the writer."),
                 NOW.minus(Duration.ofHours(3)))),
         List.of(
-            new ReportedAction(
+            new ReportActivityEntry(
                 NOW.minus(Duration.ofDays(2)),
                 "db1",
                 "policy " + policy,
@@ -69,7 +69,7 @@ final class SampleReport {
                 "vg0/" + volume,
                 "done",
                 "vg0/" + volume + "-1"),
-            new ReportedAction(
+            new ReportActivityEntry(
                 NOW.minus(Duration.ofDays(1)),
                 "db1",
                 "ann",

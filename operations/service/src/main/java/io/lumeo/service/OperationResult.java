@@ -1,7 +1,7 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.change.ActionResult;
-import io.lumeo.agent.runs.RunReport;
+import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Plan;
 import java.util.List;
@@ -39,24 +39,24 @@ public record OperationResult(
     this(host, "", object, status, message, List.of(), null);
   }
 
-  public static List<OperationResult> of(String host, RunReport report) {
+  public static List<OperationResult> of(String host, JobRunReport report) {
     return report.lines().stream().map(line -> of(host, line.object(), line.result())).toList();
   }
 
-  public static OperationResult of(String host, String object, ActionResult result) {
+  public static OperationResult of(String host, String object, JobActionResult result) {
     var status =
         switch (result) {
-          case ActionResult.Done _ -> Status.DONE;
-          case ActionResult.DryRun _ -> Status.PLANNED;
-          case ActionResult.Refused _ -> Status.REFUSED;
-          case ActionResult.Unsupported _ -> Status.SKIPPED;
-          case ActionResult.Failed _ -> Status.FAILED;
+          case JobActionResult.Done _ -> Status.DONE;
+          case JobActionResult.DryRun _ -> Status.PLANNED;
+          case JobActionResult.Refused _ -> Status.REFUSED;
+          case JobActionResult.Unsupported _ -> Status.SKIPPED;
+          case JobActionResult.Failed _ -> Status.FAILED;
         };
     var commands =
-        result instanceof ActionResult.DryRun(var plan)
+        result instanceof JobActionResult.DryRun(var plan)
             ? plan.steps().stream().map(Plan.Step::arguments).toList()
             : List.<List<String>>of();
-    var cause = result instanceof ActionResult.Failed failed ? failed.cause() : null;
+    var cause = result instanceof JobActionResult.Failed failed ? failed.cause() : null;
     return new OperationResult(host, "", object, status, result.message(), commands, cause);
   }
 

@@ -44,7 +44,7 @@ public interface ServiceContext {
   ///
   /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
   /// @throws IOException if the configuration is unreadable or invalid
-  SystemHandle open(String system) throws StorageSystemException, IOException;
+  StorageSystemHandle open(String system) throws StorageSystemException, IOException;
 
   /// Opens a host of a configuration, without contacting it.
   ///
@@ -97,7 +97,7 @@ public interface ServiceContext {
   /// Opens the state database and the audit log for runs on behalf of the caller.
   ///
   /// @throws IOException if either cannot be opened
-  StateSession workspace(Optional<Configuration> configuration) throws IOException;
+  StateDatabaseSession workspace(Optional<Configuration> configuration) throws IOException;
 
   /// Whether an agent is running for this configuration.
   ///
@@ -152,7 +152,7 @@ public interface ServiceContext {
     requester().warn(message);
   }
 
-  default ProgressScope progress(ProgressKind activity) {
+  default CloseableProgressMonitor progress(ProgressKind activity) {
     return requester().progress(activity);
   }
 

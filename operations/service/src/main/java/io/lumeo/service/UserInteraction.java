@@ -32,8 +32,8 @@ public interface UserInteraction {
   default void warn(String message) {}
 
   /// Opens a progress listener, which can also cancel the work.
-  default ProgressScope progress(ProgressKind activity) {
-    return ProgressScope.NONE;
+  default CloseableProgressMonitor progress(ProgressKind activity) {
+    return CloseableProgressMonitor.NONE;
   }
 
   default StopSignal stop() {
@@ -67,5 +67,5 @@ public interface UserInteraction {
   default void onApply(String plan) {}
 
   /// Reports the completed changes of a request whose next change has failed.
-  default void onPartialCompletion(ChangeReport report) {}
+  default void onPartialCompletion(ChangeSetResult report) {}
 }

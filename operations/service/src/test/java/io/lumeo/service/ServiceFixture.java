@@ -2,7 +2,7 @@ package io.lumeo.service;
 
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
 import io.lumeo.service.volume.VolumeService;
@@ -72,7 +72,7 @@ public abstract class ServiceFixture implements UserInteraction {
     var environment =
         new ProcessEnvironment(
             _ -> Optional.empty(), file, directory, real.connections(), real.time(), real.random());
-    context = new LocalServiceContext(environment, SystemSelector.DEFAULT, this);
+    context = new LocalServiceContext(environment, StorageSystemSelector.DEFAULT, this);
     create("db");
   }
 
@@ -94,7 +94,7 @@ public abstract class ServiceFixture implements UserInteraction {
     return new StorageAddress("a", path);
   }
 
-  protected ChangeReport create(String name) throws StorageSystemException, IOException {
+  protected ChangeSetResult create(String name) throws StorageSystemException, IOException {
     return new VolumeService(context)
         .create(
             new VolumeSpec(

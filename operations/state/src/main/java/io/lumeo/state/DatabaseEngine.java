@@ -24,7 +24,7 @@ sealed interface DatabaseEngine permits SqliteEngine, PostgresEngine {
 
   /// Opens a write connection.
   ///
-  /// @throws java.io.UncheckedIOException wrapping a [StateException] if another process owns the
+  /// @throws java.io.UncheckedIOException wrapping a [StateDatabaseException] if another process owns the
   ///   database
   Handle writer();
 

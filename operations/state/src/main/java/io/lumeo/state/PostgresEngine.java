@@ -47,15 +47,15 @@ final class PostgresEngine implements DatabaseEngine {
           rewrite("\\bTEXT\\b", "TEXT COLLATE \"C\""),
           rewrite("\\) WITHOUT ROWID", ")"));
 
-  private final StateLocation.PostgresDatabase location;
+  private final StateDatabaseLocation.PostgresDatabase location;
   private final Jdbi readers;
   private final Jdbi writers;
-  private final Optional<PostgresOwnership> ownership;
+  private final Optional<PostgresOwnershipLock> ownership;
 
   private PostgresEngine(
-      StateLocation.PostgresDatabase location,
+      StateDatabaseLocation.PostgresDatabase location,
       boolean readOnly,
-      Optional<PostgresOwnership> ownership) {
+      Optional<PostgresOwnershipLock> ownership) {
     this.location = location;
     this.readers = jdbi(location, READER_OPTIONS);
     this.writers = readOnly ? readers : jdbi(location, WRITER_OPTIONS);
@@ -67,16 +67,16 @@ final class PostgresEngine implements DatabaseEngine {
   }
 
   /// A database that this process owns as soon as it has a [#writer].
-  static PostgresEngine owned(StateLocation.PostgresDatabase location) {
-    return new PostgresEngine(location, false, Optional.of(new PostgresOwnership(location)));
+  static PostgresEngine owned(StateDatabaseLocation.PostgresDatabase location) {
+    return new PostgresEngine(location, false, Optional.of(new PostgresOwnershipLock(location)));
   }
 
   /// A database that another process may own.
-  static PostgresEngine shared(StateLocation.PostgresDatabase location, boolean readOnly) {
+  static PostgresEngine shared(StateDatabaseLocation.PostgresDatabase location, boolean readOnly) {
     return new PostgresEngine(location, readOnly, Optional.empty());
   }
 
-  private static Jdbi jdbi(StateLocation.PostgresDatabase location, String settings) {
+  private static Jdbi jdbi(StateDatabaseLocation.PostgresDatabase location, String settings) {
     return DatabaseEngine.withSharedParser(Jdbi.create(() -> connect(location, settings)))
         .registerArgument(new TextArgument());
   }
@@ -99,7 +99,7 @@ final class PostgresEngine implements DatabaseEngine {
   }
 
   /// The driver is found by the URL, so it is loaded only when PostgreSQL is used.
-  private static Connection connect(StateLocation.PostgresDatabase location, String settings)
+  private static Connection connect(StateDatabaseLocation.PostgresDatabase location, String settings)
       throws SQLException {
     var address = location.address();
     var properties = new Properties();
@@ -135,7 +135,7 @@ final class PostgresEngine implements DatabaseEngine {
       }
       isReady = true;
       return handle;
-    } catch (StateException e) {
+    } catch (StateDatabaseException e) {
       throw new UncheckedIOException(e);
     } finally {
       if (!isReady) {
@@ -227,7 +227,7 @@ final class PostgresEngine implements DatabaseEngine {
     handle
         .select("SELECT tablename FROM pg_tables WHERE schemaname = 'lumeo'")
         .mapTo(String.class)
-        .filter(table -> !PostgresOwnership.TABLES.contains(table))
+        .filter(table -> !PostgresOwnershipLock.TABLES.contains(table))
         .list()
         .forEach(table -> handle.execute("DROP TABLE \"%s\" CASCADE".formatted(table)));
     handle.execute("DELETE FROM state_script");

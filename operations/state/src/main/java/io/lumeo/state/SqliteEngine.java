@@ -19,17 +19,17 @@ import org.sqlite.SQLiteOpenMode;
 final class SqliteEngine implements DatabaseEngine {
   private final Path file;
   private final Jdbi jdbi;
-  private final StateLock lock;
+  private final StateDatabaseLock lock;
 
-  private SqliteEngine(Path file, boolean readOnly, StateLock lock) {
+  private SqliteEngine(Path file, boolean readOnly, StateDatabaseLock lock) {
     this.file = file;
     this.jdbi = DatabaseEngine.withSharedParser(Jdbi.create(source(file, readOnly)));
     this.lock = lock;
   }
 
   /// A file that this process owns. If missing it is created, readable by its owner only.
-  static SqliteEngine owned(Path file) throws StateException {
-    var lock = StateLock.acquire(file);
+  static SqliteEngine owned(Path file) throws StateDatabaseException {
+    var lock = StateDatabaseLock.acquire(file);
     try {
       if (Files.notExists(file)) {
         Files.createFile(
@@ -39,22 +39,22 @@ final class SqliteEngine implements DatabaseEngine {
       return new SqliteEngine(file, false, lock);
     } catch (IOException e) {
       lock.close();
-      throw new StateException("cannot create %s: %s".formatted(file, e.getMessage()), e);
+      throw new StateDatabaseException("cannot create %s: %s".formatted(file, e.getMessage()), e);
     }
   }
 
   /// A file that another process may own.
-  static SqliteEngine shared(Path file, boolean readOnly) throws StateException {
+  static SqliteEngine shared(Path file, boolean readOnly) throws StateDatabaseException {
     if (Files.notExists(file)) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "state database %s does not exist; run the agent once, or specify the correct directory"
               .formatted(file));
     }
     if (!Files.isReadable(file)) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "no permission for " + file, new AccessDeniedException(file.toString()));
     }
-    return new SqliteEngine(file, readOnly, StateLock.none());
+    return new SqliteEngine(file, readOnly, StateDatabaseLock.none());
   }
 
   private static SQLiteDataSource source(Path file, boolean readOnly) {

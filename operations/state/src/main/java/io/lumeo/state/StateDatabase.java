@@ -1,7 +1,7 @@
 package io.lumeo.state;
 
-import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ public final class StateDatabase implements AutoCloseable {
   private static final int MAX_IDLE_CONNECTIONS = 8;
   private static final String VERSIONS = "component_version";
 
-  private final StateLocation location;
+  private final StateDatabaseLocation location;
   private final DatabaseEngine engine;
   private final ConnectionPool readers;
   private final ConnectionPool writers;
@@ -62,7 +62,7 @@ public final class StateDatabase implements AutoCloseable {
     }
   }
 
-  private StateDatabase(StateLocation location, DatabaseEngine engine) {
+  private StateDatabase(StateDatabaseLocation location, DatabaseEngine engine) {
     this.location = location;
     this.engine = engine;
     this.readers = new ConnectionPool(engine, engine::reader);
@@ -71,16 +71,16 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Opens a SQLite file as its owner.
   ///
-  /// @throws StateException if another process owns it, or it cannot be opened
-  public static StateDatabase open(Path file) throws StateException {
+  /// @throws StateDatabaseException if another process owns it, or it cannot be opened
+  public static StateDatabase open(Path file) throws StateDatabaseException {
     return open(new SqliteFile(file));
   }
 
   /// Opens a state as its owner, creating it if there is none.
   ///
-  /// @throws StateException if another process owns it, naming that process, or if it cannot be
+  /// @throws StateDatabaseException if another process owns it, naming that process, or if it cannot be
   ///   opened
-  public static StateDatabase open(StateLocation location) throws StateException {
+  public static StateDatabase open(StateDatabaseLocation location) throws StateDatabaseException {
     return switch (location) {
       case SqliteFile(var file) -> {
         var database = new StateDatabase(location, SqliteEngine.owned(file));
@@ -99,11 +99,11 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Returns the pid of the owning process on this machine, if any.
   ///
-  /// @throws StateException if the owner cannot be determined or runs on another machine, which
+  /// @throws StateDatabaseException if the owner cannot be determined or runs on another machine, which
   ///   rules out shared access
-  public static OptionalLong ownerPid(StateLocation location) throws IOException {
+  public static OptionalLong ownerPid(StateDatabaseLocation location) throws IOException {
     return switch (location) {
-      case SqliteFile(var file) -> StateLock.holder(file);
+      case SqliteFile(var file) -> StateDatabaseLock.holder(file);
       case PostgresDatabase _ -> {
         try (var database = openReadOnly(location)) {
           yield database.localOwnerPid();
@@ -112,20 +112,20 @@ public final class StateDatabase implements AutoCloseable {
     };
   }
 
-  private OptionalLong localOwnerPid() throws StateException {
-    var holder = read(PostgresOwnership::holder);
+  private OptionalLong localOwnerPid() throws StateDatabaseException {
+    var holder = read(PostgresOwnershipLock::holder);
     if (holder.isPresent() && !holder.get().isLocal()) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "%s is in use by %s; run the command on that host, or stop that process first"
               .formatted(location, holder.get()));
     }
-    return holder.stream().mapToLong(PostgresOwnership.Holder::process).findFirst();
+    return holder.stream().mapToLong(PostgresOwnershipLock.Holder::process).findFirst();
   }
 
   /// Returns whether the database exists.
   ///
-  /// @throws StateException if the server cannot be queried
-  public static boolean exists(StateLocation location) throws StateException {
+  /// @throws StateDatabaseException if the server cannot be queried
+  public static boolean exists(StateDatabaseLocation location) throws StateDatabaseException {
     return switch (location) {
       case SqliteFile(var file) -> Files.exists(file);
       case PostgresDatabase _ -> {
@@ -138,8 +138,8 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Opens a state read-only, if it exists.
   ///
-  /// @throws StateException if it cannot be read
-  public static Optional<StateDatabase> openIfExists(StateLocation location) throws StateException {
+  /// @throws StateDatabaseException if it cannot be read
+  public static Optional<StateDatabase> openIfExists(StateDatabaseLocation location) throws StateDatabaseException {
     if (location instanceof SqliteFile(var file) && Files.notExists(file)) {
       return Optional.empty();
     }
@@ -153,8 +153,8 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Opens the database for writing concurrently with its owner on this machine.
   ///
-  /// @throws StateException if it is missing, unreadable, or owned by another machine
-  public static StateDatabase openShared(StateLocation location) throws IOException {
+  /// @throws StateDatabaseException if it is missing, unreadable, or owned by another machine
+  public static StateDatabase openShared(StateDatabaseLocation location) throws IOException {
     var database = openUnowned(location, false);
     try {
       if (location instanceof PostgresDatabase) {
@@ -169,20 +169,20 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Opens a SQLite file read-only.
   ///
-  /// @throws StateException if it is missing or unreadable
-  public static StateDatabase openReadOnly(Path file) throws StateException {
+  /// @throws StateDatabaseException if it is missing or unreadable
+  public static StateDatabase openReadOnly(Path file) throws StateDatabaseException {
     return openReadOnly(new SqliteFile(file));
   }
 
   /// Opens the database read-only, concurrently with its owner.
   ///
-  /// @throws StateException if it is missing or unreadable
-  public static StateDatabase openReadOnly(StateLocation location) throws StateException {
+  /// @throws StateDatabaseException if it is missing or unreadable
+  public static StateDatabase openReadOnly(StateDatabaseLocation location) throws StateDatabaseException {
     return openUnowned(location, true);
   }
 
-  private static StateDatabase openUnowned(StateLocation location, boolean readOnly)
-      throws StateException {
+  private static StateDatabase openUnowned(StateDatabaseLocation location, boolean readOnly)
+      throws StateDatabaseException {
     var engine =
         switch (location) {
           case SqliteFile(var file) -> SqliteEngine.shared(file, readOnly);
@@ -194,15 +194,15 @@ public final class StateDatabase implements AutoCloseable {
   }
 
   /// Checks that it is usable, and closes it if not.
-  private void check(Consumer<Function<Handle, Boolean>> transaction) throws StateException {
+  private void check(Consumer<Function<Handle, Boolean>> transaction) throws StateDatabaseException {
     try {
       transaction.accept(handle -> engine.hasTable(handle, VERSIONS));
     } catch (RuntimeException e) {
       close();
       throw e instanceof UncheckedIOException wrapped
-              && wrapped.getCause() instanceof StateException refused
+              && wrapped.getCause() instanceof StateDatabaseException refused
           ? refused
-          : new StateException(engine.errorMessage(rootMessage(e)), e);
+          : new StateDatabaseException(engine.errorMessage(rootMessage(e)), e);
     }
   }
 
@@ -212,7 +212,7 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Imports the previous SQLite file when PostgreSQL is first used, then renames the file so that
   /// it is not confused with the live state.
-  private void importFormerFile(Path file, PostgresEngine postgres) throws StateException {
+  private void importFormerFile(Path file, PostgresEngine postgres) throws StateDatabaseException {
     if (Files.notExists(file) || isInitialized()) {
       return;
     }
@@ -223,7 +223,7 @@ public final class StateDatabase implements AutoCloseable {
       Files.move(file, unusedBackupPath(file));
     } catch (IOException | RuntimeException e) {
       close();
-      throw new StateException(
+      throw new StateDatabaseException(
           "cannot import %s into %s: %s".formatted(file, location, rootMessage(e)), e);
     }
   }
@@ -247,8 +247,8 @@ public final class StateDatabase implements AutoCloseable {
   ///
   /// @param component a name of its own for each user of the state
   /// @param scripts in SQLite's dialect
-  /// @throws StateException if the state was written by a newer version that knows more scripts
-  public void migrate(String component, List<String> scripts) throws StateException {
+  /// @throws StateDatabaseException if the state was written by a newer version that knows more scripts
+  public void migrate(String component, List<String> scripts) throws StateDatabaseException {
     var applied =
         write(handle -> {
           if (!engine.hasTable(handle, VERSIONS)) {
@@ -260,7 +260,7 @@ public final class StateDatabase implements AutoCloseable {
           return version(handle, component);
         });
     if (applied > scripts.size()) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "%s has schema version %d of %s, but this release supports only up to %d; upgrade Lumeo"
               .formatted(location, applied, component, scripts.size()));
     }
@@ -340,8 +340,8 @@ public final class StateDatabase implements AutoCloseable {
   /// @param copy a SQLite file written by [#copyTo]; it is consumed
   /// @param backup where to save the existing database, as a SQLite file
   /// @return whether a database existed
-  /// @throws StateException if a process owns the database, or it cannot be opened
-  public static boolean restore(StateLocation location, Path copy, Path backup) throws IOException {
+  /// @throws StateDatabaseException if a process owns the database, or it cannot be opened
+  public static boolean restore(StateDatabaseLocation location, Path copy, Path backup) throws IOException {
     var existed = exists(location);
     switch (location) {
       case SqliteFile(var file) -> {

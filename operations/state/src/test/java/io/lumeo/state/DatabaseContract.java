@@ -16,7 +16,7 @@ abstract class DatabaseContract {
   static final String TABLE = "CREATE TABLE note (id INTEGER PRIMARY KEY, text TEXT)";
 
   @TempDir Path directory;
-  StateLocation place;
+  StateDatabaseLocation place;
 
   @BeforeEach
   void choose() {
@@ -24,14 +24,14 @@ abstract class DatabaseContract {
   }
 
   /// Returns an empty location.
-  abstract StateLocation newLocation();
+  abstract StateDatabaseLocation newLocation();
 
   static List<String> texts(Handle handle) {
     return handle.select("SELECT text FROM note ORDER BY id").mapTo(String.class).list();
   }
 
   @Test
-  void aComponentIsKnownOnceItHasTables() throws StateException {
+  void aComponentIsKnownOnceItHasTables() throws StateDatabaseException {
     assertThat(StateDatabase.exists(place)).isFalse();
     try (var database = StateDatabase.open(place)) {
       assertThat(database.hasComponent("one")).isFalse();
@@ -93,7 +93,7 @@ abstract class DatabaseContract {
     try (var database = StateDatabase.open(place)) {
       database.migrate("notes", List.of(TABLE, "DROP TABLE note"));
       assertThatThrownBy(() -> database.migrate("notes", List.of(TABLE)))
-          .isInstanceOf(StateException.class)
+          .isInstanceOf(StateDatabaseException.class)
           .hasMessageContaining(
               "has schema version 2 of notes, but this release supports only up to 1");
     }
@@ -104,7 +104,7 @@ abstract class DatabaseContract {
     assertThat(StateDatabase.ownerPid(place)).isEmpty();
     try (var _ = StateDatabase.open(place)) {
       assertThatThrownBy(() -> StateDatabase.open(place))
-          .isInstanceOf(StateException.class)
+          .isInstanceOf(StateDatabaseException.class)
           .hasMessageContaining(place + " is in use by process " + ProcessHandle.current().pid());
       assertThat(StateDatabase.ownerPid(place)).hasValue(ProcessHandle.current().pid());
     }
@@ -165,7 +165,7 @@ abstract class DatabaseContract {
       database.copyTo(copy);
       database.write(handle -> handle.execute("UPDATE note SET text = 'now'"));
       assertThatThrownBy(() -> StateDatabase.restore(place, copy, aside))
-          .isInstanceOf(StateException.class)
+          .isInstanceOf(StateDatabaseException.class)
           .hasMessageContaining("is in use by process");
     }
     assertThat(StateDatabase.restore(place, copy, aside)).isTrue();

@@ -1,6 +1,6 @@
 package io.lumeo.state;
 
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

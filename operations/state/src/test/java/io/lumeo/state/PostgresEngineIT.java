@@ -3,8 +3,8 @@ package io.lumeo.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.state.StateLocation.PasswordSupplier;
-import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateDatabaseLocation.PasswordSupplier;
+import io.lumeo.state.StateDatabaseLocation.PostgresDatabase;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.util.List;
@@ -87,7 +87,7 @@ class PostgresEngineIT extends DatabaseContract {
   void doesNotImportFileInUse() throws IOException {
     try (var _ = StateDatabase.open(directory.resolve("state.db"))) {
       assertThatThrownBy(() -> StateDatabase.open(place))
-          .isInstanceOf(StateException.class)
+          .isInstanceOf(StateDatabaseException.class)
           .hasMessageContainingAll("cannot import", "into postgresql://", "is in use by process");
     }
     StateDatabase.open(place).close();
@@ -124,9 +124,9 @@ class PostgresEngineIT extends DatabaseContract {
     try (var _ = StateDatabase.open(place)) {
       sql("UPDATE lumeo.state_charge SET process = 12, host = 'far'");
       assertThatThrownBy(() -> StateDatabase.ownerPid(place))
-          .isInstanceOf(StateException.class)
+          .isInstanceOf(StateDatabaseException.class)
           .hasMessageContaining("is in use by process 12 on far; run the command on that host");
-      assertThatThrownBy(() -> StateDatabase.openShared(place)).isInstanceOf(StateException.class);
+      assertThatThrownBy(() -> StateDatabase.openShared(place)).isInstanceOf(StateDatabaseException.class);
       StateDatabase.openReadOnly(place).close();
     }
   }
@@ -135,7 +135,7 @@ class PostgresEngineIT extends DatabaseContract {
   void errorsOmitPassword() throws IOException {
     var wrong = place(() -> Optional.of("hunter2"));
     assertThatThrownBy(() -> StateDatabase.open(wrong))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContainingAll("cannot use " + wrong + ": ", "password authentication failed")
         .hasMessageNotContaining("hunter2");
     assertThatThrownBy(() ->
@@ -143,7 +143,7 @@ class PostgresEngineIT extends DatabaseContract {
                 place(() -> {
                   throw new IOException("there is no secret in /etc/lumeo/none");
                 })))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContaining("there is no secret in /etc/lumeo/none");
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ class SqliteEngineTest extends DatabaseContract {
   private Path file;
 
   @Override
-  StateLocation newLocation() {
+  StateDatabaseLocation newLocation() {
     file = directory.resolve("state.db");
     return new SqliteFile(file);
   }
@@ -55,13 +55,13 @@ class SqliteEngineTest extends DatabaseContract {
     Files.writeString(
         file, "this is not a database, and long enough to be seen as none".repeat(40));
     assertThatThrownBy(() -> StateDatabase.open(file))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContaining("cannot read state database");
     assertThatThrownBy(() -> StateDatabase.openShared(new SqliteFile(directory.resolve("none.db"))))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContaining("does not exist; run the agent once");
     assertThatThrownBy(() -> StateDatabase.open(directory.resolve("missing/state.db")))
-        .isInstanceOf(StateException.class)
+        .isInstanceOf(StateDatabaseException.class)
         .hasMessageContaining("cannot lock");
   }
 }

@@ -91,7 +91,7 @@ final class ChunkSizeAdvisor {
             .orElse(0);
     return new Candidate(
         chunk,
-        TuningFormat.parseChunk(chunk),
+        TuningResultFormatter.parseChunk(chunk),
         result.figures().getOrDefault(use.figure, 0.0),
         space);
   }
@@ -112,7 +112,7 @@ final class ChunkSizeAdvisor {
                     best.chunk,
                     use.prefersLarge ? "needs less metadata" : "wastes less space"),
         "scattered 4 KiB writes allocate %s times their size"
-            .formatted(TuningFormat.number(choice.spaceRatio)),
+            .formatted(TuningResultFormatter.number(choice.spaceRatio)),
         String.format(
             Locale.ROOT,
             "each TiB needs %s of metadata, which limits a pool to %s",
@@ -122,7 +122,7 @@ final class ChunkSizeAdvisor {
 
   private static String figure(UseCase use, double score) {
     return use.figure.endsWith("iops")
-        ? TuningFormat.number(score) + "/s"
+        ? TuningResultFormatter.number(score) + "/s"
         : approximateBytes(score) + "/s";
   }
 }

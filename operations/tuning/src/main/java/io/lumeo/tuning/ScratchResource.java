@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.storage.StorageSystemException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,7 +45,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
       found.add(new ScratchResource(kind(line[2], line[3]), line[0], line[1], List.of()));
     }
     for (var line : report(host, "vgs", "vg_tags", "vg_uuid,vg_name")) {
-      found.add(new ScratchResource(Kind.GROUP, line[0], line[1], DevicePaths.of(host, line[1])));
+      found.add(new ScratchResource(Kind.GROUP, line[0], line[1], DevicePathValidator.of(host, line[1])));
     }
     return found.stream().sorted(Comparator.comparing(ScratchResource::kind)).toList();
   }
@@ -117,7 +117,7 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
   /// Runs an LVM command, and returns the lines of its output that are not blank.
   static List<String> run(HostCommandRunner host, String command, String... arguments)
       throws StorageSystemException {
-    var output = host.expectSuccess(HostCommand.of(LvmCommand.of(command, arguments)));
+    var output = host.expectSuccess(HostCommand.of(LvmCommandBuilder.of(command, arguments)));
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }
 }

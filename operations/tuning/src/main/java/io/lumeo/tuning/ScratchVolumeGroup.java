@@ -5,7 +5,7 @@ import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.OutOfSpace;
 import io.lumeo.storage.StorageSystemException.PartiallyApplied;
@@ -57,14 +57,14 @@ final class ScratchVolumeGroup implements AutoCloseable {
   /// @throws Refused if a device is not empty
   static ScratchVolumeGroup open(
       HostCommandRunner host,
-      ScratchLocation location,
+      BenchmarkScratchLocation location,
       long neededBytes,
       ConfirmationPrompt consent)
       throws StorageSystemException {
     return switch (location) {
-      case ScratchLocation.ExistingGroup(var name) ->
+      case BenchmarkScratchLocation.ExistingGroup(var name) ->
           openExisting(host, name, neededBytes, consent);
-      case ScratchLocation.EmptyDevices(var paths, var fast) ->
+      case BenchmarkScratchLocation.EmptyDevices(var paths, var fast) ->
           createOnDevices(host, paths, fast, neededBytes, consent);
     };
   }
@@ -98,7 +98,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
         ("create scratch volumes of up to %s in volume group %s on %s and write to them at"
                 + " full speed")
             .formatted(approximateBytes(neededBytes), name, host.host()));
-    return new ScratchVolumeGroup(host, name, DevicePaths.of(host, name), Optional.empty());
+    return new ScratchVolumeGroup(host, name, DevicePathValidator.of(host, name), Optional.empty());
   }
 
   private static void checkFreeSpace(String name, long size, long free, long needed)
@@ -133,7 +133,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
             .formatted(String.join(", ", all), host.host(), all.size() == 1 ? "it" : "them"));
     var create = new ArrayList<>(List.of("-y", "--addtag", ScratchResource.TAG, OWN_GROUP));
     create.addAll(all);
-    host.expectSuccess(HostCommand.of(LvmCommand.of("vgcreate", create)));
+    host.expectSuccess(HostCommand.of(LvmCommandBuilder.of("vgcreate", create)));
     var bench = new ScratchVolumeGroup(host, OWN_GROUP, List.copyOf(paths), fast);
     bench.created.add(OWN_GROUP);
     try {
@@ -161,7 +161,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
   /// Checks that a device has no file system, partition table or LVM signature.
   private static void checkEmpty(HostCommandRunner host, String device)
       throws StorageSystemException {
-    DevicePaths.check(device);
+    DevicePathValidator.check(device);
     if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
       throw new StorageSystemException.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
@@ -232,7 +232,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
     var data = create("pool", List.of("--type", "linear", "-L", size(bytes)), devices);
     var options = new ArrayList<>(List.of("-y", "--type", "thin-pool", "-c", size(chunkBytes)));
     options.addAll(List.of("--poolmetadata", metadata.fullName(), data.fullName()));
-    host.expectSuccess(HostCommand.of(LvmCommand.of("lvconvert", options)));
+    host.expectSuccess(HostCommand.of(LvmCommandBuilder.of("lvconvert", options)));
     created.remove(metadata.fullName());
     // The conversion leaves the tag behind on a hidden part.
     host.expectSuccess(lvm("lvchange", "--addtag", ScratchResource.TAG, data.fullName()));
@@ -273,7 +273,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
 
   private ScratchVolume lvcreate(ScratchVolume scratch, List<String> arguments)
       throws StorageSystemException {
-    host.expectSuccess(HostCommand.of(LvmCommand.of("lvcreate", arguments)));
+    host.expectSuccess(HostCommand.of(LvmCommandBuilder.of("lvcreate", arguments)));
     created.add(scratch.fullName());
     return scratch;
   }
@@ -289,7 +289,7 @@ final class ScratchVolumeGroup implements AutoCloseable {
   }
 
   private static HostCommand lvm(String command, String... arguments) {
-    return HostCommand.of(LvmCommand.of(command, arguments));
+    return HostCommand.of(LvmCommandBuilder.of(command, arguments));
   }
 
   // --- removal

@@ -56,8 +56,8 @@ final class SnapshotCostAdvisor {
                     snapshots,
                     kind,
                     snapshots == 1 ? "" : "s",
-                    TuningFormat.times(first.getAsDouble()),
-                    TuningFormat.times(again.getAsDouble())));
+                    TuningResultFormatter.times(first.getAsDouble()),
+                    TuningResultFormatter.times(again.getAsDouble())));
       }
     }
     reasons.add(

@@ -123,7 +123,7 @@ public final class StorageTuner {
   /// @throws StorageSystemException.OutOfSpace if there is not enough free space
   /// @throws StorageSystemException.Cancelled if the user declines or cancels
   public TuningReport chunkSize(
-      ScratchLocation location, List<Long> chunkBytes, BenchmarkLimits limits)
+      BenchmarkScratchLocation location, List<Long> chunkBytes, BenchmarkLimits limits)
       throws StorageSystemException {
     checkChunks(chunkBytes);
     begin();
@@ -160,7 +160,7 @@ public final class StorageTuner {
       long poolBytes,
       BenchmarkLimits limits)
       throws StorageSystemException {
-    var parameters = Map.of("chunk", TuningFormat.chunk(chunk));
+    var parameters = Map.of("chunk", TuningResultFormatter.chunk(chunk));
     long randomBytes = limits.regionBytes() / RANDOM_SHARE;
     var pool = group.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
 
@@ -182,7 +182,7 @@ public final class StorageTuner {
   /// Measures random writes with zero, one and two snapshots of each kind.
   ///
   /// @throws StorageSystemException as [#chunkSize]
-  public TuningReport snapshotCost(ScratchLocation location, BenchmarkLimits limits)
+  public TuningReport snapshotCost(BenchmarkScratchLocation location, BenchmarkLimits limits)
       throws StorageSystemException {
     begin();
     long region = limits.regionBytes();
@@ -237,7 +237,7 @@ public final class StorageTuner {
   /// volume, and one whose pool has its metadata on a faster device.
   ///
   /// @throws StorageSystemException as [#chunkSize]
-  public TuningReport layout(ScratchLocation location, BenchmarkLimits limits)
+  public TuningReport layout(BenchmarkScratchLocation location, BenchmarkLimits limits)
       throws StorageSystemException {
     begin();
     long region = limits.regionBytes();

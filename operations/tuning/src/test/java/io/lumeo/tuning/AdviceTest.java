@@ -33,7 +33,7 @@ class AdviceTest {
         result(
             "chunk-size",
             Map.of("chunk", chunk, "workload", "first-write-random"),
-            Map.of("write_iops", first, "space_ratio", TuningFormat.parseChunk(chunk) / 4096.0)));
+            Map.of("write_iops", first, "space_ratio", TuningResultFormatter.parseChunk(chunk) / 4096.0)));
     results.add(
         result(
             "chunk-size",
@@ -179,10 +179,10 @@ class AdviceTest {
   void formatsNumbers() {
     assertThat(approximateBytes(1536)).isEqualTo("1.5 KiB");
     assertThat(approximateBytes(64L << 10)).isEqualTo("64 KiB");
-    assertThat(TuningFormat.chunk(64 << 10)).isEqualTo("64k");
-    assertThat(TuningFormat.chunk(1 << 20)).isEqualTo("1m");
-    assertThat(TuningFormat.parseChunk("1m")).isEqualTo(1 << 20);
-    assertThat(TuningFormat.parseChunk("192k")).isEqualTo(192 << 10);
+    assertThat(TuningResultFormatter.chunk(64 << 10)).isEqualTo("64k");
+    assertThat(TuningResultFormatter.chunk(1 << 20)).isEqualTo("1m");
+    assertThat(TuningResultFormatter.parseChunk("1m")).isEqualTo(1 << 20);
+    assertThat(TuningResultFormatter.parseChunk("192k")).isEqualTo(192 << 10);
     assertThat(TuningBenchmarkRun.median(new double[] {3, 1, 2})).isEqualTo(2);
     assertThat(TuningBenchmarkRun.median(new double[] {4, 1, 2, 3})).isEqualTo(2.5);
   }

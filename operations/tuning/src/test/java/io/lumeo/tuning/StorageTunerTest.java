@@ -31,9 +31,9 @@ class StorageTunerTest {
   private static final List<Long> CHUNKS = List.of(64L << 10, 256L << 10);
   private static final BenchmarkLimits LITTLE =
       new BenchmarkLimits(16 << 20, Duration.ofSeconds(1), 2);
-  private static final ScratchLocation VG = new ScratchLocation.ExistingGroup("vg");
-  private static final ScratchLocation DEVICES =
-      new ScratchLocation.EmptyDevices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
+  private static final BenchmarkScratchLocation VG = new BenchmarkScratchLocation.ExistingGroup("vg");
+  private static final BenchmarkScratchLocation DEVICES =
+      new BenchmarkScratchLocation.EmptyDevices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
 
   @TempDir Path directory;
   private StateDatabase database;
@@ -122,7 +122,7 @@ class StorageTunerTest {
 
   @Test
   void singleDeviceIsNotStriped() throws StorageSystemException {
-    var place = new ScratchLocation.EmptyDevices(List.of("/dev/sdc"), Optional.empty());
+    var place = new BenchmarkScratchLocation.EmptyDevices(List.of("/dev/sdc"), Optional.empty());
     assertThat(tuner().layout(place, LITTLE).results())
         .extracting(result -> result.parameters().get("layout"))
         .containsOnly("linear", "thin");
@@ -165,17 +165,17 @@ class StorageTunerTest {
     assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
         .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessageContaining("block device /dev/none does not exist");
-    assertThatThrownBy(() -> tuner().layout(new ScratchLocation.ExistingGroup("-x y"), LITTLE))
+    assertThatThrownBy(() -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("-x y"), LITTLE))
         .isInstanceOf(StorageSystemException.Refused.class);
-    assertThatThrownBy(() -> tuner().layout(new ScratchLocation.ExistingGroup("none"), LITTLE))
+    assertThatThrownBy(() -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("none"), LITTLE))
         .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
-    assertThatThrownBy(() -> new ScratchLocation.EmptyDevices(List.of(), Optional.empty()))
+    assertThatThrownBy(() -> new BenchmarkScratchLocation.EmptyDevices(List.of(), Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-  private static ScratchLocation on(String device) {
-    return new ScratchLocation.EmptyDevices(List.of(device), Optional.empty());
+  private static BenchmarkScratchLocation on(String device) {
+    return new BenchmarkScratchLocation.EmptyDevices(List.of(device), Optional.empty());
   }
 
   @Test

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
-      "lvm\\..*|pools\\..*|service.client.DirectoryPoolSystem|service.local.HostResolver";
+      "lvm\\..*|pools\\..*|service.client.DirectoryPoolStorageSystem|service.local.HostResolver";
 
   /// LVM-specific code: tuning, benchmarks and block device tools.
   private static final String LVM_VERBS =
@@ -37,7 +37,7 @@ class DriversTest {
   void onlyItsOwnCommandsAndResourcesKnowTheCluster() {
     onlyKnownTo(
         "cluster\\..*",
-        "(cluster|cli.cluster|service.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Resources");
+        "(cluster|cli.cluster|service.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Endpoints");
   }
 
   @Test

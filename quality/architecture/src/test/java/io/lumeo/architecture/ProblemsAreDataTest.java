@@ -43,7 +43,7 @@ class ProblemsAreDataTest {
             "ConnectFailureCause",
             "SmallTmpfs",
             "ExitCode",
-            "DiskFullAuditor",
+            "DiskFullChangeRejector",
             "NodeSupervisor",
             // The message of an outbox entry is an ID.
             "AlertEngine");

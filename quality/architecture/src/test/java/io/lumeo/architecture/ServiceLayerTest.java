@@ -44,7 +44,7 @@ class ServiceLayerTest {
   void frontEndsNeverOpenASystem() {
     assertOnlyServicesCall(
         classes(
-                "SystemLocator|LocatedSystem|HostResolver|ManagedHost|PoolServerClient|StateSession|(Local)?ServiceContext")
+                "StorageSystemLocator|ResolvedStorageSystem|HostResolver|ManagedHost|PoolServerClient|StateDatabaseSession|(Local)?ServiceContext")
             .and(call -> !call.getName().equals("<init>")));
   }
 

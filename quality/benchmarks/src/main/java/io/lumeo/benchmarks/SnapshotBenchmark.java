@@ -2,7 +2,7 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.pools.ExportController;
+import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
@@ -97,7 +97,7 @@ final class SnapshotBenchmark {
   /// Both are then deleted, because planning cost grows with the number of volumes.
   private static BenchmarkResult plans(String what, ThinVolumeManager volumes)
       throws IOException, StorageSystemException {
-    var direct = new PoolHandle(volumes, ExportController.NONE).nonClosingView();
+    var direct = new PoolHandle(volumes, NbdExportController.NONE).nonClosingView();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
         new PoolStorageSystem(

@@ -7,8 +7,8 @@ import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.configuration.SecretReader;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertmanagerTakesOurAlertsIT {
 
   @TempDir Path directory;
-  private final List<DeliveryAttempt> log = new ArrayList<>();
+  private final List<NotificationDeliveryAttempt> log = new ArrayList<>();
 
   @Test
   void alertStaysActiveUntilResolved() throws IOException {
@@ -42,7 +42,7 @@ class AlertmanagerTakesOurAlertsIT {
           new AlertmanagerChannel(
               "am", alertmanager.address(), Optional.empty(), Duration.ofSeconds(20), 0);
       var context =
-          new ChannelContext(
+          new NotificationChannelContext(
               new SecretReader(_ -> Optional.empty())::read,
               (_, _, _) -> new ProgramRunner.ExitResult(0, ""),
               InstantSource.system());
@@ -69,8 +69,8 @@ class AlertmanagerTakesOurAlertsIT {
       alertmanager.await("/api/v2/alerts", body -> !body.contains("\"severity\":\"critical\""));
       assertThat(log)
           .isNotEmpty()
-          .allMatch(delivery -> delivery.result() == DeliveryAttempt.Result.DELIVERED);
-      assertThat(channel.test(context).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+          .allMatch(delivery -> delivery.result() == NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(channel.test(context).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
     }
   }
 

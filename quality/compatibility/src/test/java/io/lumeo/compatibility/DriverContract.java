@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyRequest;
@@ -16,7 +16,7 @@ import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -216,7 +216,7 @@ final class DriverContract {
     copies.put(copy.uuid(), snapshots.get(snapshot).clone());
   }
 
-  private CopyResult copy(String snapshot, String name, ProgressMonitor progress)
+  private SnapshotCopyResult copy(String snapshot, String name, ProgressMonitor progress)
       throws StorageSystemException {
     return new SnapshotCopier(source.system(), target.system(), DriverContract::apply)
         .copy(
@@ -242,7 +242,7 @@ final class DriverContract {
             new Change.RollBack(uuid, uuid, true, null))) {
       assertThatThrownBy(() -> target.system().plan(use)).hasMessageContaining("incomplete copy");
     }
-    var inspection = new InspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
+    var inspection = new SnapshotInspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
     assertThatThrownBy(() -> target.system().inspect(inspection, ProgressMonitor.none()))
         .hasMessageContaining("incomplete copy");
     if (random.nextInt(4) > 0) {

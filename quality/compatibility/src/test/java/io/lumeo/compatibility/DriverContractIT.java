@@ -5,14 +5,14 @@ import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.pools.ExportController;
+import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
@@ -59,10 +59,10 @@ class DriverContractIT {
     try (var _ = LumeoUpProcess.in(served);
         var other = newPool("other", 64 << 10)) {
       var system =
-          new DirectoryPoolSystem(
+          new DirectoryPoolStorageSystem(
               "served",
               served,
-              VolumeInspector.NONE,
+              VolumeFileSystemInspector.NONE,
               directory.resolve("state"),
               InstantSource.system(),
               new Random());
@@ -102,7 +102,7 @@ class DriverContractIT {
                   options,
                   directory.resolve("state"),
                   InstantSource.system(),
-                  VolumeInspector.NONE);
+                  VolumeFileSystemInspector.NONE);
       var socket = UnixDomainSocketAddress.of(cluster.nbdSocket(1));
       runBothWays(
           new DriverFixture.OfDevices(system, name -> NbdClient.connect(socket, name), true),
@@ -124,7 +124,7 @@ class DriverContractIT {
               rig.options(),
               directory.resolve("state"),
               InstantSource.system(),
-              VolumeInspector.NONE);
+              VolumeFileSystemInspector.NONE);
       runBothWays(
           new DriverFixture.OfCeph(rig, system, directory.resolve("export")),
           site("other", other),
@@ -169,7 +169,7 @@ class DriverContractIT {
         new PoolConnector() {
           @Override
           public PoolHandle connect() {
-            return new PoolHandle(volumes, ExportController.NONE).nonClosingView();
+            return new PoolHandle(volumes, NbdExportController.NONE).nonClosingView();
           }
 
           @Override

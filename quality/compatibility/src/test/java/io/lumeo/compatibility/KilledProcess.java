@@ -13,7 +13,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -117,7 +117,7 @@ public final class KilledProcess {
   public static void main(String[] arguments) throws InvalidJsonException, StorageSystemException {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
-      var all = new InspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
+      var all = new SnapshotInspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
       system.inspect(all, ProgressMonitor.none());
       return;
     }

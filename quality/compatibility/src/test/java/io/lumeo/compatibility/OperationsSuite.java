@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.policies.GrowthDecision.Grow;
-import io.lumeo.policies.GrowthInputs;
-import io.lumeo.policies.GrowthPolicy;
+import io.lumeo.policies.AutoExtendDecision.Grow;
+import io.lumeo.policies.AutoExtendInputs;
+import io.lumeo.policies.AutoExtendPolicy;
 import io.lumeo.policies.GrowthRule;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlanner;
@@ -25,8 +25,8 @@ import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.StorageSystemException.Unsupported;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
@@ -311,10 +311,10 @@ public abstract class OperationsSuite {
             Duration.ZERO,
             new SizeOrPercent.Bytes(0),
             Duration.ZERO);
-    var space = new GrowthInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
+    var space = new AutoExtendInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
     var facts =
-        new GrowthInputs(
-            GrowthTarget.POOL_DATA,
+        new AutoExtendInputs(
+            AutoExtendTargetKind.POOL_DATA,
             pool.name(),
             pool.data().sizeBytes(),
             pool.data(),
@@ -326,7 +326,7 @@ public abstract class OperationsSuite {
             null,
             pool.health(),
             null);
-    var decision = GrowthPolicy.decide(facts, rule, Instant.now());
+    var decision = AutoExtendPolicy.decide(facts, rule, Instant.now());
     assertThat(decision).isInstanceOf(Grow.class);
     long to = ((Grow) decision).toBytes();
     if (pool.supports(StorageCapability.EXTEND_DATA)) {
@@ -424,7 +424,7 @@ public abstract class OperationsSuite {
     place.write("later");
     var restored = Files.createDirectory(directory.resolve("restored"));
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             uuid("looked-into"),
             true,
             List.of("sentinel", "later"),

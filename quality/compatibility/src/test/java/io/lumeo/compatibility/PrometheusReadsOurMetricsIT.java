@@ -12,10 +12,10 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
-import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.SecretReader;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.thin.PoolOptions;
@@ -52,7 +52,7 @@ class PrometheusReadsOurMetricsIT {
       Pattern.compile("\"alertname\":\"(\\w+)\"[^}]*?\"severity\":\"(\\w+)\"");
 
   @TempDir Path directory;
-  private final MetricsPage page = new MetricsPage();
+  private final PrometheusMetricsPage page = new PrometheusMetricsPage();
 
   @Test
   void theRulesAreInOrderAndEachFiresWhenItShould() {
@@ -177,7 +177,7 @@ class PrometheusReadsOurMetricsIT {
             (settings, state) ->
                 new ManagedHost(
                     settings,
-                    new DirectoryPoolSystem(
+                    new DirectoryPoolStorageSystem(
                         settings.name(),
                         pool,
                         state.toAbsolutePath(),
@@ -273,7 +273,7 @@ class PrometheusReadsOurMetricsIT {
         "/metrics",
         exchange -> {
           var text = page.text(Instant.now());
-          exchange.getResponseHeaders().add("Content-Type", MetricsPage.CONTENT_TYPE);
+          exchange.getResponseHeaders().add("Content-Type", PrometheusMetricsPage.CONTENT_TYPE);
           exchange.sendResponseHeaders(200, text.length);
           exchange.getResponseBody().write(text);
           exchange.close();

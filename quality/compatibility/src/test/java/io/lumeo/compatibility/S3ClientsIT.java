@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.compatibility.cluster.S3Cluster;
@@ -76,7 +76,7 @@ class S3ClientsIT {
     for (var key : keys.entrySet()) {
       python = python.with(key.getKey(), key.getValue().id() + " " + key.getValue().secret());
     }
-    try (var admin = AdminClient.open(cluster.nodes().credentials());
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials());
         var files = ClusterFileStore.open(admin);
         var script = Objects.requireNonNull(getClass().getResourceAsStream("s3_sdk.py"))) {
       var body = new ByteArrayInputStream("a file".getBytes(UTF_8));
@@ -129,11 +129,11 @@ class S3ClientsIT {
 
   /// Suspends a key, as a restore of the masters does.
   private void suspend(S3Cluster.Key key) throws IOException {
-    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+    try (var admin = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var name = S3PropertyKeys.KEY + key.id();
-      var value = admin.call(new FileRequest.GetProperty(name)).value();
-      var change = new FileChange.SetProperty(name, value, S3PropertyKeys.SUSPENDED + value);
-      admin.call(new FileRequest.ApplyChange(0, change));
+      var value = admin.call(new ClusterFileRequest.GetProperty(name)).value();
+      var change = new ClusterFileChange.SetProperty(name, value, S3PropertyKeys.SUSPENDED + value);
+      admin.call(new ClusterFileRequest.ApplyChange(0, change));
     }
   }
 

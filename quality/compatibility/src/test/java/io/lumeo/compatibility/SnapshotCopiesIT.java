@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
@@ -93,7 +93,7 @@ class SnapshotCopiesIT {
               guest
                   .system
                   .inspect(
-                      new InspectionRequest(
+                      new SnapshotInspectionRequest(
                           second.volume(), true, List.of("/more"), Map.of(), List.of(), null),
                       ProgressMonitor.none())
                   .checks())
@@ -157,10 +157,10 @@ class SnapshotCopiesIT {
       var first = copy(guest, "one", ProgressMonitor.none());
       assertThat(first.warnings()).singleElement().asString().contains("512-byte", "4096-byte");
       var inspection =
-          new InspectionRequest(
+          new SnapshotInspectionRequest(
               first.volume(), true, List.of("/lost+found"), Map.of(), List.of(), null);
       assertThat(guest.system.inspect(inspection, ProgressMonitor.none()).verdict())
-          .isEqualTo(InspectionReport.Verdict.PASSED);
+          .isEqualTo(SnapshotInspectionReport.Verdict.PASSED);
       assertThat(guest.output("losetup --all")).hasLineCount(1);
       assertThat(guest.system.unmodifiedExtents(guest.uuid("one")))
           .isEqualTo(guest.system.delta(guest.uuid("one"), null).written());
@@ -192,7 +192,7 @@ class SnapshotCopiesIT {
     var directory = Files.createDirectory(dir.resolve("own"));
     var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     ThinVolumeManager.create(PoolFiles.in(directory), format).close();
-    var access = DirectoryPoolSystem.files(directory);
+    var access = DirectoryPoolStorageSystem.files(directory);
     var own =
         new PoolStorageSystem(
             "own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
@@ -262,7 +262,7 @@ class SnapshotCopiesIT {
     guest.apply(new Change.CreateSnapshot(guest.uuid("data"), name, null, false, true, none()));
   }
 
-  private static CopyResult copy(LvmGuest guest, String name, ProgressMonitor progress)
+  private static SnapshotCopyResult copy(LvmGuest guest, String name, ProgressMonitor progress)
       throws StorageSystemException {
     return new SnapshotCopier(
             guest.system,
@@ -282,7 +282,7 @@ class SnapshotCopiesIT {
         .orElseThrow();
   }
 
-  private static void expectSame(LvmGuest guest, String name, CopyResult copied)
+  private static void expectSame(LvmGuest guest, String name, SnapshotCopyResult copied)
       throws StorageSystemException {
     var copy = guest.system.basicInventory().volume(copied.volume()).orElseThrow();
     assertThat(copy.isSnapshot()).isTrue();

@@ -20,7 +20,7 @@ public final class ServedHost implements AutoCloseable {
         LumeoServer.start(
             read.state(),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            pool -> Optional.of(ManagementRuntime.open(configuration, read, surroundings, pool)));
+            pool -> Optional.of(ServerAgentRuntime.open(configuration, read, surroundings, pool)));
     server.startManagement();
   }
 

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -111,7 +111,7 @@ final class ClusterFaultInjector {
     if (stopped) {
       return;
     }
-    if (echoes && !(request instanceof AdminRequest<?>) && random.nextInt(4) == 0) {
+    if (echoes && !(request instanceof ClusterAdminRequest<?>) && random.nextInt(4) == 0) {
       redeliver(from, to, request, service);
     }
     if (request instanceof DatanodeRequest.Resync sync

@@ -8,7 +8,7 @@ import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.PerformanceTierSpace;
@@ -273,7 +273,7 @@ final class ClusterInvariantChecker {
     return extents.values();
   }
 
-  private List<ExtentSlot> slotsOf(long id) {
+  private List<ExtentMapEntry> slotsOf(long id) {
     var segment =
         cluster
             .state()

@@ -7,7 +7,7 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -30,7 +30,7 @@ class ClusterMembershipTest {
     var it = new ClusterScenario(random);
     var node = it.holder();
     var located = it.allExtents().stream().map(ExtentMetadata::located).toList();
-    it.cluster.call(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+    it.cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.MAINTENANCE));
     assertThat(it.status(node).safeToStop()).isTrue();
 
     it.cluster.kill(node);
@@ -44,7 +44,7 @@ class ClusterMembershipTest {
 
     it.cluster.start(node);
     it.cluster.runUntil("it is listed as up", () -> it.isUp(node));
-    it.cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+    it.cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
     it.awaitFullyReplicated();
 
     assertThat(it.extent(0).current()).contains(node);
@@ -57,7 +57,7 @@ class ClusterMembershipTest {
   void maintenanceThatLastsAnHourNeedsTheOperator(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(1, 1, 1), 1, thin(1));
     it.detach();
-    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.MAINTENANCE));
+    it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.MAINTENANCE));
     it.cluster.run(Duration.ofMinutes(55));
     assertThat(it.status().problems()).isEmpty();
 
@@ -69,7 +69,7 @@ class ClusterMembershipTest {
         .singleElement()
         .asString()
         .contains("end-maintenance datanode-1");
-    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
+    it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
     assertThat(it.status().problems()).isEmpty();
   }
 
@@ -109,7 +109,7 @@ class ClusterMembershipTest {
     it.cluster.kill(node);
 
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.RemoveNode(node)),
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveNode(node)),
         Code.REFUSED,
         "only current replica");
   }
@@ -121,7 +121,7 @@ class ClusterMembershipTest {
     it.cluster.run(seconds(10));
     assertThat(it.status("datanode-4").extents()).as("nothing moves without a request").isZero();
 
-    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     var used = it.status().datanodes().stream().map(node -> node.space().usedBytes()).toList();
@@ -136,10 +136,10 @@ class ClusterMembershipTest {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(2));
     it.cluster.create("unwritten", 24, thick(2));
     join(it, "datanode-4");
-    it.cluster.call(new AdminRequest.ScanSpace());
+    it.cluster.call(new ClusterAdminRequest.ScanSpace());
     long allocated = it.status().space().allocatedBytes();
 
-    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     var each = it.status().datanodes().stream().map(node -> node.space().allocatedBytes()).toList();
@@ -153,8 +153,8 @@ class ClusterMembershipTest {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 24, thin(2));
     it.detach();
     join(it, "datanode-4");
-    it.cluster.call(new AdminRequest.LimitRepair(it.blockBytes));
-    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.call(new ClusterAdminRequest.LimitRepair(it.blockBytes));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(true));
     it.cluster.run(seconds(4));
     assertThat(it.status().healing().copies())
         .singleElement()
@@ -163,7 +163,7 @@ class ClusterMembershipTest {
                 && copy.copiedBytes() > 0
                 && copy.remainingBytes() > 0);
 
-    it.cluster.call(new AdminRequest.Rebalance(false));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(false));
     it.cluster.run(seconds(10));
 
     assertThat(it.status().healing().copies()).isEmpty();
@@ -184,11 +184,11 @@ class ClusterMembershipTest {
     for (int slot = 0; slot < it.extents; slot++) {
       it.cluster.await(it.startWrite(slot, 2));
     }
-    it.cluster.call(new AdminRequest.ScanSpace());
+    it.cluster.call(new ClusterAdminRequest.ScanSpace());
     long used = it.status().space().usedBytes();
     join(it, "datanode-3");
 
-    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
 
     assertThat(it.status("datanode-3").extents()).isPositive();
@@ -199,7 +199,7 @@ class ClusterMembershipTest {
   void aDecommissionReportsItsBlockerAndFinishesOnceItIsFixed(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thick(3));
     it.cluster.create("unwritten", 2, thick(3));
-    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(10));
 
     assertThat(it.status("datanode-1").remainingExtents()).isEqualTo(6);
@@ -215,12 +215,12 @@ class ClusterMembershipTest {
         .map(Problem::message)
         .contains("datanode datanode-1 is decommissioned; stop the datanode and remove it");
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.RemoveNode("datanode-1")),
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveNode("datanode-1")),
         Code.REFUSED,
         "is still running");
 
     it.cluster.kill("datanode-1");
-    it.cluster.call(new AdminRequest.RemoveNode("datanode-1"));
+    it.cluster.call(new ClusterAdminRequest.RemoveNode("datanode-1"));
 
     assertThat(it.status().datanodes()).hasSize(3);
     assertThat(it.status().healing().degraded()).isZero();
@@ -233,7 +233,7 @@ class ClusterMembershipTest {
     var it =
         new ClusterScenario(random, Shape.SMALL.withNodes(1, 2, 1).withTier(tierBytes), 1, thin(1));
     it.cluster.create("unwritten", 4, new ClusterVolumeChange.Options(1, 1, false, null, true));
-    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(20));
 
     assertThat(it.status("datanode-1").remainingExtents()).isEqualTo(1);
@@ -257,7 +257,7 @@ class ClusterMembershipTest {
     it.awaitDown("datanode-1");
     it.fill(2);
     it.awaitFullyReplicated();
-    it.cluster.call(new AdminRequest.RemoveNode("datanode-1"));
+    it.cluster.call(new ClusterAdminRequest.RemoveNode("datanode-1"));
 
     assertThat(it.allExtents()).allMatch(extent -> extent.current().contains("datanode-4"));
     it.assertFilled(it.volume, 2);
@@ -270,7 +270,7 @@ class ClusterMembershipTest {
 
     assertRefused(
         () ->
-            cluster.call(new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
+            cluster.call(new ClusterAdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
         Code.INVALID,
         "at most");
   }
@@ -282,9 +282,9 @@ class ClusterMembershipTest {
     for (int old = 1; old <= 3; old++) {
       var added = "master-" + (old + 3);
       it.cluster.start(added);
-      it.cluster.call(new AdminRequest.AddMaster(SimulatedCluster.member(added)));
+      it.cluster.call(new ClusterAdminRequest.AddMaster(SimulatedCluster.member(added)));
       it.cluster.run(seconds(2));
-      it.cluster.call(new AdminRequest.RemoveMaster("master-" + old));
+      it.cluster.call(new ClusterAdminRequest.RemoveMaster("master-" + old));
       it.cluster.kill("master-" + old);
       it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot-" + old);
       it.fill(old + 1);
@@ -304,7 +304,7 @@ class ClusterMembershipTest {
     it.cluster.kill(away);
 
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.RemoveMaster(other)),
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveMaster(other)),
         Code.REFUSED,
         away + " is unreachable");
     assertThat(it.status().problems())
@@ -313,18 +313,18 @@ class ClusterMembershipTest {
         .asString()
         .startsWith("master " + away + " is not responding");
 
-    it.cluster.call(new AdminRequest.RemoveMaster(away));
-    it.cluster.call(new AdminRequest.RemoveMaster(other));
+    it.cluster.call(new ClusterAdminRequest.RemoveMaster(away));
+    it.cluster.call(new ClusterAdminRequest.RemoveMaster(other));
     var last = it.cluster.leader();
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.RemoveMaster(last)), Code.REFUSED, "only master");
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveMaster(last)), Code.REFUSED, "only master");
   }
 
   @SeededTest(seeds = 1)
   void aTokenLetsOneNodeJoinOnce(Random random) throws IOException {
     var cluster = new SimulatedCluster(random, Shape.SMALL);
     cluster.call(
-        new AdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
+        new ClusterAdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
     var leader = cluster.master(cluster.leader());
     var first = new PeerIdentity(PeerIdentity.Role.DATANODE, "first");
 

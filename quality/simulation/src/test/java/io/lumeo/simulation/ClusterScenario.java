@@ -10,7 +10,7 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -115,7 +115,7 @@ final class ClusterScenario {
   }
 
   ClusterStatus status() throws ClusterException {
-    return cluster.call(new AdminRequest.GetStatus(false));
+    return cluster.call(new ClusterAdminRequest.GetStatus(false));
   }
 
   ClusterStatus.DatanodeInfo status(String datanode) throws ClusterException {

@@ -3,7 +3,7 @@ package io.lumeo.simulation;
 import static io.lumeo.simulation.ClusterScenario.seconds;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -50,7 +50,7 @@ class ClusterSpaceAccountingTest {
     }
 
     @Override
-    public <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    public <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
       return cluster.call(request);
     }
 

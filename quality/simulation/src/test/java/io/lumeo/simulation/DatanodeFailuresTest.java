@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
@@ -152,7 +152,7 @@ class DatanodeFailuresTest {
   void repairKeepsToItsLimit(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL, 1, thin(3));
     it.detach();
-    it.cluster.call(new AdminRequest.LimitRepair(it.blockBytes));
+    it.cluster.call(new ClusterAdminRequest.LimitRepair(it.blockBytes));
     var node = it.holder();
 
     it.cluster.kill(node);
@@ -275,7 +275,7 @@ class DatanodeFailuresTest {
     long pid = it.extent(0).pid();
     it.store(node).flip(pid, 3);
 
-    it.cluster.call(new AdminRequest.ScrubNode(node, ScrubAction.START));
+    it.cluster.call(new ClusterAdminRequest.ScrubNode(node, ScrubAction.START));
     it.cluster.runUntil("it is repaired", () -> it.store(node).damagedBlocks(pid).isEmpty());
     it.cluster.run(seconds(2));
 
@@ -302,7 +302,7 @@ class DatanodeFailuresTest {
       throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL, 1, thin(1));
     it.store(it.holder()).flip(it.extent(0).pid(), 3);
-    it.cluster.call(new AdminRequest.ScrubNode(it.holder(), ScrubAction.START));
+    it.cluster.call(new ClusterAdminRequest.ScrubNode(it.holder(), ScrubAction.START));
     it.cluster.run(seconds(5));
 
     assertThat(it.status().healing().damaged()).isOne();

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.AsyncFileClient;
-import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
@@ -74,7 +74,7 @@ final class ErasureCodingFixture {
     var bytes = new byte[sizeBytes];
     random.nextBytes(bytes);
     var path = "file-" + random.nextLong();
-    Supplier<CompletableFuture<FileRequest.ChangeReply>> put =
+    Supplier<CompletableFuture<ClusterFileRequest.ChangeReply>> put =
         () ->
             client
                 .newUpload()
@@ -83,7 +83,7 @@ final class ErasureCodingFixture {
                     new RedundancyPolicy(3, coding),
                     "",
                     content ->
-                        new FileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
+                        new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
     long id = cluster.await(onLoop(put)).id();
     uploaded.put(id, bytes);
     return id;
@@ -110,10 +110,10 @@ final class ErasureCodingFixture {
 
   void seal() throws ClusterException {
     release();
-    cluster.call(new FileRequest.SealForEncoding());
+    cluster.call(new ClusterFileRequest.SealForEncoding());
   }
 
-  void change(FileChange change) throws ClusterException {
+  void change(ClusterFileChange change) throws ClusterException {
     cluster.await(onLoop(() -> client.change(change)));
   }
 
@@ -131,24 +131,24 @@ final class ErasureCodingFixture {
     }
   }
 
-  List<FileDefect> verify(long id) throws ClusterException {
+  List<DamagedFileRange> verify(long id) throws ClusterException {
     return cluster.await(onLoop(() -> client.reader(id).check(0, uploaded.get(id).length)));
   }
 
   /// Rewrites silently corrupted segments, as `client verify` does.
-  void repair(List<FileDefect> flaws) throws ClusterException {
+  void repair(List<DamagedFileRange> flaws) throws ClusterException {
     for (long segment :
-        flaws.stream().filter(FileDefect::silent).map(FileDefect::segment).distinct().toList()) {
+        flaws.stream().filter(DamagedFileRange::silent).map(DamagedFileRange::segment).distinct().toList()) {
       cluster.await(onLoop(() -> client.rewrite(segment)));
     }
   }
 
-  FileHealth health(long id) throws ClusterException {
-    return cluster.call(new FileRequest.GetHealth(id));
+  ClusterFileHealth health(long id) throws ClusterException {
+    return cluster.call(new ClusterFileRequest.GetHealth(id));
   }
 
   ClusterStatus status() throws ClusterException {
-    return cluster.call(new AdminRequest.GetStatus(false));
+    return cluster.call(new ClusterAdminRequest.GetStatus(false));
   }
 
   FileSegment segment(long id) {

@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileHealth;
-import io.lumeo.cluster.protocol.files.FileHealth.State;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth.State;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
@@ -55,11 +55,11 @@ class ErasureCodingTest {
     var space = it.status().space();
     assertThat(space.allocatedBytes()).isEqualTo(288);
     long usableBytes = (space.validBytes() - space.reserveBytes()) * 6 / 9;
-    assertThat(it.cluster.call(new FileRequest.GetErasureCodingStatus()).codes())
+    assertThat(it.cluster.call(new ClusterFileRequest.GetErasureCodingStatus()).codes())
         .containsExactly(new ErasureCodingStatus.SchemeUsage(6, 3, 1, 192, 288, usableBytes));
     assertThat(it.status().problems()).isEmpty();
 
-    it.change(new FileChange.Purge(id));
+    it.change(new ClusterFileChange.Purge(id));
     it.cluster.runUntil("the fragments are freed", () -> it.storedBytes() == 0);
   }
 
@@ -73,7 +73,7 @@ class ErasureCodingTest {
     victims.subList(0, 3).forEach(it::destroy);
 
     it.assertReadable();
-    assertThat(it.verify(id)).extracting(FileDefect::node).hasSameElementsAs(victims.subList(0, 3));
+    assertThat(it.verify(id)).extracting(DamagedFileRange::node).hasSameElementsAs(victims.subList(0, 3));
     it.awaitStable();
     assertThat(it.verify(id)).isEmpty();
 
@@ -100,17 +100,17 @@ class ErasureCodingTest {
         .anyMatch(text -> text.contains("bring another machine back, or add one"));
     assertThat(it.status().datanodes())
         .allMatch(node -> node.safeToStop() == !node.up(), "only those that are up are needed");
-    it.cluster.call(new AdminRequest.RemoveNode(nodes.get(0)));
+    it.cluster.call(new ClusterAdminRequest.RemoveNode(nodes.get(0)));
 
     it.cluster.kill(nodes.get(1));
     it.cluster.run(seconds(10));
 
-    assertThat(it.cluster.call(new FileRequest.ListUnhealthyFiles(0)).files())
-        .extracting(FileHealth::state, FileHealth::lostBytes)
+    assertThat(it.cluster.call(new ClusterFileRequest.ListUnhealthyFiles(0)).files())
+        .extracting(ClusterFileHealth::state, ClusterFileHealth::lostBytes)
         .containsExactly(tuple(State.UNAVAILABLE, 256L));
     assertThat(it.status().healing().unavailable()).isEqualTo(3);
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.RemoveNode(nodes.get(1))), Code.REFUSED, "only");
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveNode(nodes.get(1))), Code.REFUSED, "only");
     assertThatThrownBy(() -> it.read(id)).hasMessageContaining("only 2 of the 3+2 fragments");
 
     List.of(0, 1, 4).forEach(number -> it.cluster.start(nodes.get(number)));
@@ -171,11 +171,11 @@ class ErasureCodingTest {
   void verifyReportsDamagedParityAndAnOperatorCanRepairIt(Random random) throws IOException {
     var it = new ErasureCodingFixture(random, 5, 3, 2);
     long id = it.uploadCoded();
-    var repair = new FileRequest.RepairFragment(it.pid(id, 4));
+    var repair = new ClusterFileRequest.RepairFragment(it.pid(id, 4));
     store(it, id, 4).flip(it.pid(id, 4), 1);
 
     assertThat(it.cluster.call(repair))
-        .isEqualTo(new FileRequest.RepairFragmentReply(it.holder(id, 4), 16));
+        .isEqualTo(new ClusterFileRequest.RepairFragmentReply(it.holder(id, 4), 16));
     assertThat(it.cluster.call(repair).computedBytes()).isZero();
 
     store(it, id, 4).flip(it.pid(id, 4), 1);
@@ -184,7 +184,7 @@ class ErasureCodingTest {
         .allMatch(defect -> defect.damaged() && defect.node().equals(it.holder(id, 4)));
     long replicated = it.segment(it.upload(1)).slot().pid();
     assertRefused(
-        () -> it.cluster.call(new FileRequest.RepairFragment(replicated)),
+        () -> it.cluster.call(new ClusterFileRequest.RepairFragment(replicated)),
         Code.INVALID,
         "is replicated");
   }
@@ -223,7 +223,7 @@ class ErasureCodingTest {
         .anyMatch(line -> line.contains("replicas differ"));
     var flaws = it.verify(id);
     assertThat(flaws)
-        .extracting(FileDefect::node, FileDefect::silent)
+        .extracting(DamagedFileRange::node, DamagedFileRange::silent)
         .containsOnly(tuple(node, true));
     it.repair(flaws);
     it.seal();
@@ -280,7 +280,7 @@ class ErasureCodingTest {
     }
     it.cluster.observe((_, _, state) -> assertThat(state.invariantViolations()).isEmpty());
 
-    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.call(new ClusterAdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(3));
     assertThat(it.status().healing().waiting())
         .anyMatch(wait ->
@@ -293,7 +293,7 @@ class ErasureCodingTest {
 
     it.cluster.start("datanode-7");
     it.cluster.run(seconds(2));
-    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.call(new ClusterAdminRequest.Rebalance(true));
     it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().isRebalancing());
     it.awaitStable();
     assertThat(it.cluster.stores("datanode-7").getFirst().usedBytes()).isPositive();
@@ -318,10 +318,10 @@ class ErasureCodingTest {
         IntStream.range(0, count).mapToObj(fragment -> it.holder(id, fragment)).toList());
   }
 
-  private static FileChange rule(int data, int parity) {
+  private static ClusterFileChange rule(int data, int parity) {
     var redundancy =
         new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(data, parity, Duration.ZERO, 0));
-    return new FileChange.SetRule(
-        new DirectoryRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
+    return new ClusterFileChange.SetRule(
+        new DirectoryStorageRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
   }
 }

@@ -4,11 +4,11 @@ import static io.lumeo.simulation.ClusterScenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
-import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -99,10 +99,10 @@ class ErasureModelTest {
         case 9 -> {
           var _ =
               cluster.send(
-                  new AdminRequest.SetMode(any(datanodes), any(List.of(NodeMode.values()))));
+                  new ClusterAdminRequest.SetMode(any(datanodes), any(List.of(NodeMode.values()))));
         }
         case 10 -> {
-          var _ = cluster.send(new AdminRequest.Rebalance(true));
+          var _ = cluster.send(new ClusterAdminRequest.Rebalance(true));
         }
         default -> purge(any(List.copyOf(it.uploaded.keySet())));
       }
@@ -129,11 +129,11 @@ class ErasureModelTest {
       cluster.names().forEach(this::revive);
       cluster.run(seconds(20));
       for (var node : datanodes) {
-        cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+        cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
       }
-      cluster.call(new AdminRequest.Rebalance(false));
+      cluster.call(new ClusterAdminRequest.Rebalance(false));
       for (long id : purged) {
-        it.change(new FileChange.Purge(id));
+        it.change(new ClusterFileChange.Purge(id));
         it.uploaded.remove(id);
       }
     }
@@ -179,7 +179,7 @@ class ErasureModelTest {
     private void purge(long id) {
       if (purged.size() < FILES - 1 && purged.add(id)) {
         var _ =
-            cluster.send(new FileRequest.ApplyChange(random.nextLong(), new FileChange.Purge(id)));
+            cluster.send(new ClusterFileRequest.ApplyChange(random.nextLong(), new ClusterFileChange.Purge(id)));
       }
     }
 

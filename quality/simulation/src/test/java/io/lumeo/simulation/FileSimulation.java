@@ -5,20 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
@@ -77,7 +77,7 @@ final class FileSimulation {
   private final ClusterInvariantChecker inspector;
   private final ClusterFaultInjector faultInjector;
   private final SimulatedUpgrade upgrade;
-  private final DirectoryRule rule;
+  private final DirectoryStorageRule rule;
 
   /// The volumes of the segments that have become stripes.
   private final Set<String> coded = new HashSet<>();
@@ -145,7 +145,7 @@ final class FileSimulation {
         upgrade.next();
       } else if (!hasRule()) {
         // Refused until the last master is upgraded.
-        var _ = cluster.send(new FileRequest.ApplyChange(step + 1, new FileChange.SetRule(rule)));
+        var _ = cluster.send(new ClusterFileRequest.ApplyChange(step + 1, new ClusterFileChange.SetRule(rule)));
       } else {
         step("gateway-" + (1 + random.nextInt(2)));
       }
@@ -183,7 +183,7 @@ final class FileSimulation {
   }
 
   /// Mostly a coded one, with two fragments of parity, and often one that leaves small files alone.
-  private DirectoryRule anyRule(int datanodes) {
+  private DirectoryStorageRule anyRule(int datanodes) {
     var brief = Duration.ofSeconds(random.nextInt(3));
     var coding =
         new RedundancyPolicy.ErasureCoding(
@@ -191,7 +191,7 @@ final class FileSimulation {
             2,
             Duration.ofSeconds(random.nextInt(2)),
             10L * random.nextInt(3));
-    return new DirectoryRule(
+    return new DirectoryStorageRule(
         "", brief, brief, new RedundancyPolicy(3, random.nextInt(4) == 0 ? null : coding));
   }
 
@@ -221,20 +221,20 @@ final class FileSimulation {
     } else if (dice < 65) {
       read(gateway, any);
     } else if (dice < 72) {
-      send(gateway, new FileChange.Copy(any.id(), anyPath(), null, FilePrecondition.NONE));
+      send(gateway, new ClusterFileChange.Copy(any.id(), anyPath(), null, FilePrecondition.NONE));
     } else if (dice < 82) {
-      send(gateway, new FileChange.Delete(anyPath(), FilePrecondition.NONE));
+      send(gateway, new ClusterFileChange.Delete(anyPath(), FilePrecondition.NONE));
     } else if (dice < 85) {
-      send(gateway, new FileChange.Restore(anyPath()));
+      send(gateway, new ClusterFileChange.Restore(anyPath()));
     } else if (dice < 92) {
       uploadInParts(gateway);
     } else {
       watch(gateway, clients.on(gateway, AsyncFileClient::release), _ -> {});
-      watch(gateway, clients.on(gateway, it -> it.call(new FileRequest.Collect())), _ -> {});
+      watch(gateway, clients.on(gateway, it -> it.call(new ClusterFileRequest.Collect())), _ -> {});
       cluster.clock.schedule(
           Duration.ofMillis(random.nextInt(50)),
           () -> {
-            var _ = cluster.send(new FileRequest.SealForEncoding());
+            var _ = cluster.send(new ClusterFileRequest.SealForEncoding());
           });
     }
   }
@@ -261,7 +261,7 @@ final class FileSimulation {
   private void uploadInParts(String gateway) {
     var uploads = uploads();
     if (uploads.isEmpty()) {
-      send(gateway, new FileChange.BeginUpload(anyPath(), new TreeMap<>()));
+      send(gateway, new ClusterFileChange.BeginUpload(anyPath(), new TreeMap<>()));
     } else if (random.nextInt(3) == 0) {
       send(gateway, completion(uploads.getFirst()));
     } else {
@@ -269,14 +269,14 @@ final class FileSimulation {
       int number = 1 + random.nextInt(3);
       watch(
           gateway,
-          clients.upload(gateway, bytes(), it -> new FileChange.PutPart(upload, number, it, "")),
+          clients.upload(gateway, bytes(), it -> new ClusterFileChange.PutPart(upload, number, it, "")),
           _ -> {});
     }
   }
 
-  private FileChange completion(MultipartUpload upload) {
+  private ClusterFileChange completion(MultipartUpload upload) {
     var parts = cluster.state().files().parts(upload.id(), 0).parts();
-    return new FileChange.CompleteUpload(
+    return new ClusterFileChange.CompleteUpload(
         upload.id(),
         parts.stream().map(MultipartUpload.Part::number).toList(),
         parts.stream().mapToLong(MultipartUpload.Part::id).sum(),
@@ -289,9 +289,9 @@ final class FileSimulation {
   private void awaitCoded() throws ClusterException {
     cluster.run(Duration.ofSeconds(30));
     for (var node : cluster.names(PeerIdentity.Role.DATANODE)) {
-      cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+      cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
     }
-    cluster.call(new FileRequest.SealForEncoding());
+    cluster.call(new ClusterFileRequest.SealForEncoding());
     cluster.runUntil(
         "all eligible segments are erasure-coded",
         () -> {
@@ -322,7 +322,7 @@ final class FileSimulation {
   /// Garbage collection must run automatically.
   private void deleteEverything() throws ClusterException {
     for (var file : versions()) {
-      change(new FileChange.Purge(file.id()));
+      change(new ClusterFileChange.Purge(file.id()));
     }
     assertThat(
             cluster.runUntil(
@@ -342,13 +342,13 @@ final class FileSimulation {
   }
 
   private void applied(byte[] entry, Object outcome, ClusterState state) {
-    var command = MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+    var command = ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
     trace.add(() -> "  commit %s = %s".formatted(command, outcome));
     upgrade.check(command);
-    var commands = ((MetadataCommand.Batch) command).commands();
-    var outcomes = ((MetadataCommandResult.Batch) outcome).outcomes();
+    var commands = ((ClusterMetadataCommand.Batch) command).commands();
+    var outcomes = ((ClusterMetadataCommandResult.Batch) outcome).outcomes();
     for (int at = 0; at < commands.size(); at++) {
-      if (outcomes.get(at) instanceof MetadataCommandResult.Applied
+      if (outcomes.get(at) instanceof ClusterMetadataCommandResult.Applied
           && (count(commands.get(at)) || random.nextInt(16) == 0)) {
         inspector.check();
         assertThat(state.invariantViolations()).isEmpty();
@@ -357,16 +357,16 @@ final class FileSimulation {
   }
 
   /// Tells whether the command has made extents garbage.
-  private boolean count(MetadataCommand command) {
-    if (command instanceof MetadataCommand.FinishErasureCoding finish) {
+  private boolean count(ClusterMetadataCommand command) {
+    if (command instanceof ClusterMetadataCommand.FinishErasureCoding finish) {
       return coded.add(finish.volume());
     }
-    if (!(command instanceof MetadataCommand.ChangeFiles made)) {
+    if (!(command instanceof ClusterMetadataCommand.ChangeFiles made)) {
       return false;
     }
-    moved += made.change() instanceof FileChange.MoveSpan ? 1 : 0;
-    expired += made.change() instanceof FileChange.ExpireVersions ? 1 : 0;
-    if (made.change() instanceof FileChange.DropSegment(var segment)) {
+    moved += made.change() instanceof ClusterFileChange.MoveSpan ? 1 : 0;
+    expired += made.change() instanceof ClusterFileChange.ExpireVersions ? 1 : 0;
+    if (made.change() instanceof ClusterFileChange.DropSegment(var segment)) {
       dropped++;
       droppedCoded += coded.contains(FileSegment.volume(segment)) ? 1 : 0;
       return true;
@@ -374,7 +374,7 @@ final class FileSimulation {
     return false;
   }
 
-  private void send(String gateway, FileChange change) {
+  private void send(String gateway, ClusterFileChange change) {
     watch(gateway, clients.on(gateway, client -> client.change(change)), _ -> {});
   }
 
@@ -391,17 +391,17 @@ final class FileSimulation {
                 .isTrue());
   }
 
-  private void change(FileChange change) throws ClusterException {
-    cluster.call(new FileRequest.ApplyChange(random.nextLong(1, Long.MAX_VALUE), change));
+  private void change(ClusterFileChange change) throws ClusterException {
+    cluster.call(new ClusterFileRequest.ApplyChange(random.nextLong(1, Long.MAX_VALUE), change));
   }
 
   private List<FileVersion> versions() {
-    var all = cluster.state().files().list(FileQuery.of(FileQuery.Scope.VERSIONS, "", ""));
+    var all = cluster.state().files().list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", ""));
     return all.files().stream().filter(file -> !file.deleteMarker()).toList();
   }
 
   private List<MultipartUpload> uploads() {
-    return cluster.state().files().uploads(new FileRequest.ListUploads("", "", 0, 100));
+    return cluster.state().files().uploads(new ClusterFileRequest.ListUploads("", "", 0, 100));
   }
 
   private String anyPath() {

@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.files.AsyncFileClient;
-import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.files.PendingUpload;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.TestRepetitions;
@@ -122,7 +122,7 @@ class FilesTest {
                     none,
                     RedundancyPolicy.DEFAULT,
                     "",
-                    it -> new FileChange.Put("slow", it, new TreeMap<>(), FilePrecondition.NONE))));
+                    it -> new ClusterFileChange.Put("slow", it, new TreeMap<>(), FilePrecondition.NONE))));
     assertThat(cluster.await(clients.read(ONE, head("slow")))).isEqualTo(bytes);
   }
 
@@ -135,7 +135,7 @@ class FilesTest {
         return service.handle(from, request);
       }
       return switch (request) {
-        case FileRequest.ApplyChange _ -> released.thenCompose(_ -> service.handle(from, request));
+        case ClusterFileRequest.ApplyChange _ -> released.thenCompose(_ -> service.handle(from, request));
         case MasterRequest<?> _ -> new CompletableFuture<Ack>();
         default -> service.handle(from, request);
       };
@@ -164,7 +164,7 @@ class FilesTest {
       if (request instanceof DatanodeRequest.Write write) {
         writtenUpTo.accumulateAndGet(write.offset() + write.data().byteSize(), Math::max);
       }
-      if (request instanceof FileRequest.ApplyChange(_, FileChange.AppendSpan append)) {
+      if (request instanceof ClusterFileRequest.ApplyChange(_, ClusterFileChange.AppendSpan append)) {
         asked.add(append.index());
         return released.thenCompose(_ -> service.handle(from, request));
       }
@@ -191,7 +191,7 @@ class FilesTest {
     cluster.await(clients.on(OTHER, _ -> reader.read(0, 1)));
     long pid = segmentOf(id).slot().pid();
 
-    cluster.call(new FileRequest.ApplyChange(1, new FileChange.Purge(head("junk").id())));
+    cluster.call(new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("junk").id())));
     cluster.runUntil("the segment is gone", () -> cluster.state().extent(pid).isEmpty());
     cluster.run(Duration.ofSeconds(30));
 
@@ -216,8 +216,8 @@ class FilesTest {
     assertThat(cluster.await(clients.read(OTHER, file))).isEqualTo(bytes);
     var flaws = cluster.await(clients.on(OTHER, it -> it.reader(file.id()).check(0, 10)));
     assertThat(flaws)
-        .allMatch(FileDefect::damaged)
-        .extracting(FileDefect::node)
+        .allMatch(DamagedFileRange::damaged)
+        .extracting(DamagedFileRange::node)
         .containsExactlyInAnyOrderElementsOf(lying);
     lying.addAll(replicas);
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, file)))
@@ -261,11 +261,11 @@ class FilesTest {
             cluster.state().extent(segment.slot().pid()).orElseThrow().phase()
                 == ExtentMetadata.Phase.LOST);
 
-    cluster.call(new FileRequest.ApplyChange(1, new FileChange.Purge(head("lost").id())));
-    cluster.call(new FileRequest.Collect());
+    cluster.call(new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("lost").id())));
+    cluster.call(new ClusterFileRequest.Collect());
 
     assertThat(totals().segments()).isZero();
-    cluster.call(new AdminRequest.Backup("weekly", true, 0));
+    cluster.call(new ClusterAdminRequest.Backup("weekly", true, 0));
   }
 
   @Test
@@ -319,7 +319,7 @@ class FilesTest {
     return cluster.state().files().locate(version, 0).segments().getFirst();
   }
 
-  private FileTotals totals() {
+  private ClusterFileStats totals() {
     return cluster.state().files().totals();
   }
 }

@@ -8,12 +8,12 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -39,7 +39,7 @@ class FullDatanodesTest {
     it.cluster.run(ClusterScenario.seconds(2));
 
     assertThat(it.status().problems())
-        .contains(ClusterProblems.datanodeFileSystemFull("disk-1", full));
+        .contains(ClusterProblemFactory.datanodeFileSystemFull("disk-1", full));
     assertThat(it.status().problem(ProblemCode.DATANODE_DISK_FAILED)).isEmpty();
   }
 
@@ -47,7 +47,7 @@ class FullDatanodesTest {
   void aChildIsCopiedToDatanodesWithFreeSpace(Random random) throws IOException {
     var it = new ClusterScenario(random, Shape.SMALL, 1, thin(2));
     var full = snapshotAndFill(it);
-    it.cluster.call(new AdminRequest.LimitRepair(1));
+    it.cluster.call(new ClusterAdminRequest.LimitRepair(1));
 
     var write = it.startWrite(0, 2);
 

@@ -6,7 +6,7 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -115,7 +115,7 @@ class LeasesAndSnapshotsTest {
         .anyMatch(line -> line.contains("cannot be recovered"));
 
     it.cluster.submit(new ClusterVolumeChange.Delete(ClusterScenario.VOLUME));
-    it.cluster.call(new AdminRequest.RemoveNode(node));
+    it.cluster.call(new ClusterAdminRequest.RemoveNode(node));
     it.cluster.run(seconds(1));
     assertThat(it.status().problems())
         .map(Problem::message)

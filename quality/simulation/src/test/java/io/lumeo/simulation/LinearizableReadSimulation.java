@@ -3,11 +3,11 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.time.Duration;
@@ -83,10 +83,10 @@ final class LinearizableReadSimulation {
   }
 
   private void write() {
-    var empty = new FileChange.UploadContent(0, 0, null, "etag");
-    var put = new FileChange.Put(PATH, empty, new TreeMap<>(), FilePrecondition.NONE);
+    var empty = new ClusterFileChange.UploadContent(0, 0, null, "etag");
+    var put = new ClusterFileChange.Put(PATH, empty, new TreeMap<>(), FilePrecondition.NONE);
     for (var master : masters) {
-      send(master, new FileRequest.ApplyChange(++changes, put), changed -> saw(changed.id()));
+      send(master, new ClusterFileRequest.ApplyChange(++changes, put), changed -> saw(changed.id()));
     }
   }
 
@@ -95,7 +95,7 @@ final class LinearizableReadSimulation {
     for (var master : masters) {
       send(
           master,
-          new FileRequest.Head(PATH),
+          new ClusterFileRequest.Head(PATH),
           found -> {
             long id = found.version() == null ? 0 : found.version().id();
             assertThat(id).as("the version returned by %s", master).isGreaterThanOrEqualTo(known);
@@ -131,8 +131,8 @@ final class LinearizableReadSimulation {
         var member = SimulatedCluster.member(any);
         var _ =
             cluster.log.members().contains(member)
-                ? cluster.send(new AdminRequest.RemoveMaster(any))
-                : cluster.send(new AdminRequest.AddMaster(member));
+                ? cluster.send(new ClusterAdminRequest.RemoveMaster(any))
+                : cluster.send(new ClusterAdminRequest.AddMaster(member));
       }
     }
   }

@@ -3,9 +3,9 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /// How a leader confirms that it leads before it answers, and what that costs.
 class LinearizableReadsTest {
-  private static final FileRequest.Head READ = new FileRequest.Head("file");
+  private static final ClusterFileRequest.Head READ = new ClusterFileRequest.Head("file");
 
   @SeededTest(seeds = 6, nightly = 500)
   void noMasterGivesAnOlderVersionThanWasKnownWhenItWasAsked(Random random) {
@@ -67,7 +67,7 @@ class LinearizableReadsTest {
   void theLogConfirmsIfTheFollowersDoNot(Random random) throws IOException {
     var cluster = masters(random, 3);
     cluster.intercept((from, _, request, service) ->
-        request instanceof AdminRequest.ListEnrolledPeers
+        request instanceof ClusterAdminRequest.ListEnrolledPeers
             ? new CompletableFuture<>()
             : service.handle(from, request));
     int before = cluster.log.confirmations();

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.problem.Problem;
@@ -89,7 +89,7 @@ class LostExtentsTest {
     var _ = it.volume.detach(); // which waits for a flush that cannot be made
 
     it.cluster.call(salvage(it, true));
-    it.cluster.call(new AdminRequest.RemoveNode(node));
+    it.cluster.call(new ClusterAdminRequest.RemoveNode(node));
 
     var volume = it.cluster.attach("gateway-2", VOLUME);
     assertThat(it.cluster.read(volume, it.extentBytes - 1, 2)).containsExactly(0, 1);
@@ -111,7 +111,7 @@ class LostExtentsTest {
     var salvage = salvage(it, true);
     assertThat(it.status().healing().unreadableVolumes()).containsExactly("before", VOLUME);
     assertRefused(
-        () -> it.cluster.call(new AdminRequest.Salvage("before", salvage.pids(), true)),
+        () -> it.cluster.call(new ClusterAdminRequest.Salvage("before", salvage.pids(), true)),
         Code.INVALID,
         "is read-only");
 
@@ -150,11 +150,11 @@ class LostExtentsTest {
     return it;
   }
 
-  private static AdminRequest.Salvage salvage(ClusterScenario it, boolean discard)
+  private static ClusterAdminRequest.Salvage salvage(ClusterScenario it, boolean discard)
       throws IOException {
-    var lost = it.cluster.call(new AdminRequest.ListUnreadableExtents(VOLUME)).extents();
+    var lost = it.cluster.call(new ClusterAdminRequest.ListUnreadableExtents(VOLUME)).extents();
     assertThat(lost).singleElement().matches(extent -> extent.slot().index() == 0);
-    return new AdminRequest.Salvage(VOLUME, List.of(lost.getFirst().slot().pid()), discard);
+    return new ClusterAdminRequest.Salvage(VOLUME, List.of(lost.getFirst().slot().pid()), discard);
   }
 
   private static void assertFailsAlone(ClusterScenario it, AttachedVolume volume)

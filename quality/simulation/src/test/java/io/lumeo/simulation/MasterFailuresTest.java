@@ -5,14 +5,14 @@ import static io.lumeo.simulation.ClusterScenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.testing.SeededTest;
@@ -59,7 +59,7 @@ class MasterFailuresTest {
     it.cluster.start(old);
     it.cluster.run(seconds(3));
 
-    var status = it.callMaster(old, new AdminRequest.GetStatus(true));
+    var status = it.callMaster(old, new ClusterAdminRequest.GetStatus(true));
     assertThat(status.masters().leader()).isEqualTo(it.cluster.leader()).isNotEqualTo(old);
     assertThat(it.cluster.state(old).volume("meanwhile")).isPresent();
     assertThat(it.cluster.names(PeerIdentity.Role.MASTER))
@@ -76,17 +76,17 @@ class MasterFailuresTest {
     dead.forEach(it.cluster::kill);
     long decision = it.cluster.state().lastCommandIndex();
 
-    var listed = it.callMaster(left, new AdminRequest.ListVolumes(null, 10, true));
+    var listed = it.callMaster(left, new ClusterAdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
     assertThat(listed.volumes())
         .extracting(VolumeInfo::name)
         .containsExactly(ClusterScenario.VOLUME);
     assertRefused(
-        () -> it.callMaster(left, new AdminRequest.ListVolumes(null, 10, false)),
+        () -> it.callMaster(left, new ClusterAdminRequest.ListVolumes(null, 10, false)),
         Code.NOT_LEADER,
         "master");
     assertThat(
-            it.callMaster(left, new AdminRequest.GetStatus(true)).problems().getFirst().message())
+            it.callMaster(left, new ClusterAdminRequest.GetStatus(true)).problems().getFirst().message())
         .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));
@@ -107,25 +107,25 @@ class MasterFailuresTest {
   void withoutAMajorityFilesAreListedAsPossiblyOldButNoKeyIsGivenOut(Random random)
       throws IOException {
     var it = new ClusterScenario(random);
-    var empty = new FileChange.UploadContent(0, 0, null, "etag");
-    var put = new FileChange.Put("a", empty, new TreeMap<>(), FilePrecondition.NONE);
-    var file = it.cluster.call(new FileRequest.ApplyChange(1, put));
-    var query = FileQuery.of(FileQuery.Scope.CURRENT, "", "/");
-    assertThat(it.cluster.call(new FileRequest.ListFiles(query, true)).stale()).isFalse();
+    var empty = new ClusterFileChange.UploadContent(0, 0, null, "etag");
+    var put = new ClusterFileChange.Put("a", empty, new TreeMap<>(), FilePrecondition.NONE);
+    var file = it.cluster.call(new ClusterFileRequest.ApplyChange(1, put));
+    var query = FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "/");
+    assertThat(it.cluster.call(new ClusterFileRequest.ListFiles(query, true)).stale()).isFalse();
     var left = it.cluster.leader();
     it.followers().forEach(it.cluster::kill);
 
-    var page = it.callMaster(left, new FileRequest.ListFiles(query, true));
+    var page = it.callMaster(left, new ClusterFileRequest.ListFiles(query, true));
 
     assertThat(page.stale()).isTrue();
     assertThat(page.files()).containsExactly(file.version());
-    assertThat(it.callMaster(left, new FileRequest.GetVersion(file.id(), true)))
-        .isEqualTo(new FileRequest.VersionReply(file.version(), true));
+    assertThat(it.callMaster(left, new ClusterFileRequest.GetVersion(file.id(), true)))
+        .isEqualTo(new ClusterFileRequest.VersionReply(file.version(), true));
     for (var request :
-        List.<FileRequest<?>>of(
-            new FileRequest.ListFiles(query, false),
-            new FileRequest.GetVersion(file.id(), false),
-            new FileRequest.GetProperty("s3/key/A"))) {
+        List.<ClusterFileRequest<?>>of(
+            new ClusterFileRequest.ListFiles(query, false),
+            new ClusterFileRequest.GetVersion(file.id(), false),
+            new ClusterFileRequest.GetProperty("s3/key/A"))) {
       assertRefused(() -> it.callMaster(left, request), Code.NOT_LEADER, "master");
     }
   }
@@ -141,13 +141,13 @@ class MasterFailuresTest {
     it.cluster.snapshot(ClusterScenario.VOLUME, "snapshot");
     it.fill(2);
 
-    var listed = it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true));
+    var listed = it.callMaster(alone, new ClusterAdminRequest.ListVolumes(null, 10, true));
     assertThat(listed.stale()).isTrue();
     assertThat(listed.volumes()).hasSize(1);
 
     it.cluster.network.heal();
     it.cluster.run(seconds(3));
-    assertThat(it.callMaster(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes())
+    assertThat(it.callMaster(alone, new ClusterAdminRequest.ListVolumes(null, 10, true)).volumes())
         .hasSize(3);
   }
 
@@ -155,7 +155,7 @@ class MasterFailuresTest {
   void aNewLeaderFinishesTheRepairThatTheOldOneBegan(Random random) throws IOException {
     var it = new ClusterScenario(random);
     it.detach();
-    it.cluster.call(new AdminRequest.LimitRepair(2L * it.blockBytes));
+    it.cluster.call(new ClusterAdminRequest.LimitRepair(2L * it.blockBytes));
     var node = it.holder();
     it.cluster.kill(node);
     it.awaitDown(node);

@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -41,11 +41,11 @@ class MasterRollbackTest {
     cluster.rollBackMasters(entries);
     cluster.start("datanode-4");
     for (int i = 0; cluster.state().lastCommandIndex() <= lastDecision; i++) {
-      cluster.call(new AdminRequest.AddToken("token-" + i, PeerIdentity.Role.GATEWAY, seconds(60)));
+      cluster.call(new ClusterAdminRequest.AddToken("token-" + i, PeerIdentity.Role.GATEWAY, seconds(60)));
       cluster.log.depose();
     }
     assertThat(it.status().haltReason())
-        .contains(ClusterProblems.historyUnconfirmed(String.join(", ", witnesses)));
+        .contains(ClusterProblemFactory.historyUnconfirmed(String.join(", ", witnesses)));
     assertThatThrownBy(() -> cluster.attach("gateway-2", "ones"))
         .isInstanceOf(ClusterException.class);
 
@@ -54,7 +54,7 @@ class MasterRollbackTest {
     cluster.run(seconds(30));
     assertRefused(
         () -> cluster.attach("gateway-2", ClusterScenario.VOLUME), Code.FAILED, "rolled back");
-    assertRefused(() -> cluster.call(new FileRequest.Head("file")), Code.FAILED, "rolled back");
+    assertRefused(() -> cluster.call(new ClusterFileRequest.Head("file")), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.backUp("old", false), Code.FAILED, "rolled back");
     assertThat(deletions).isEmpty();
 
@@ -94,7 +94,7 @@ class MasterRollbackTest {
     cluster.rollBackMasters(entries);
     cluster.start("datanode-4");
     for (var node : witnesses) {
-      cluster.call(new AdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
+      cluster.call(new ClusterAdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
     }
     cluster.create("served", 1, SimulatedCluster.thin(1));
     cluster.run(seconds(30));
@@ -103,7 +103,7 @@ class MasterRollbackTest {
     cluster.start("datanode-1");
     cluster.run(seconds(30));
 
-    assertThat(it.status().haltReason()).contains(ClusterProblems.rollbackDetected("datanode-1"));
+    assertThat(it.status().haltReason()).contains(ClusterProblemFactory.rollbackDetected("datanode-1"));
     assertThat(deletions).isEmpty();
   }
 
@@ -146,7 +146,7 @@ class MasterRollbackTest {
     cluster.run(seconds(5));
 
     assertThat(deletions).isEmpty();
-    assertThat(it.status().haltReason()).contains(ClusterProblems.rollbackDetected(target));
+    assertThat(it.status().haltReason()).contains(ClusterProblemFactory.rollbackDetected(target));
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -4,10 +4,10 @@ import static io.lumeo.simulation.ClusterScenario.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,9 +20,9 @@ class MixedMastersTest {
   void onlyCommandsUnreadableByOlderMasterAreRejectedUntilUpgrade() throws IOException {
     var it = new ClusterScenario(new Random(1));
     var rule =
-        new DirectoryRule(
+        new DirectoryStorageRule(
             "", Duration.ofHours(1), Duration.ofHours(1), new RedundancyPolicy(3, null));
-    var newer = new FileRequest.ApplyChange(1, new FileChange.SetRule(rule));
+    var newer = new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.SetRule(rule));
     it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
 
     assertRefused(

@@ -2,10 +2,10 @@ package io.lumeo.simulation;
 
 import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 
 /// A protocol version that only tests declare, so that there is one to upgrade to. It pretends to
 /// introduce files and the datanodes' statistics.
@@ -14,20 +14,20 @@ final class NextProtocolVersion {
 
   private NextProtocolVersion() {}
 
-  /// Replaces [MetadataCommandCodec#requiredVersion].
-  static ProtocolVersion requiredBy(MetadataCommand command) {
-    return introduces(command) ? NUMBER : MetadataCommandCodec.requiredVersion(command);
+  /// Replaces [ClusterMetadataCommandCodec#requiredVersion].
+  static ProtocolVersion requiredBy(ClusterMetadataCommand command) {
+    return introduces(command) ? NUMBER : ClusterMetadataCommandCodec.requiredVersion(command);
   }
 
   /// Whether the record or field in this line of a [RecordedWireSchema] counts as new.
   static boolean introduces(String line) {
-    return line.matches("(record|field) FileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
+    return line.matches("(record|field) ClusterFileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
   }
 
-  private static boolean introduces(MetadataCommand command) {
-    return command instanceof MetadataCommand.Batch batch
+  private static boolean introduces(ClusterMetadataCommand command) {
+    return command instanceof ClusterMetadataCommand.Batch batch
         ? batch.commands().stream().anyMatch(NextProtocolVersion::introduces)
-        : command instanceof MetadataCommand.ChangeFiles files
-            && !(files.change() instanceof FileChange.SetProperty);
+        : command instanceof ClusterMetadataCommand.ChangeFiles files
+            && !(files.change() instanceof ClusterFileChange.SetProperty);
   }
 }

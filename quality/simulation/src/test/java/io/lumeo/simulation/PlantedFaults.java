@@ -14,7 +14,7 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ReplicaWriteSession",
                   "return replica.flush();",
-                  "return AsyncSteps.done();")),
+                  "return FutureCombinators.done();")),
           fault(
               "durability",
               "a write-through is acknowledged like a plain write",
@@ -144,14 +144,14 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ResyncRound",
                   "return change(block, () -> punch(block));",
-                  "return AsyncSteps.done();")),
+                  "return FutureCombinators.done();")),
           fault(
               "resync",
               "a replica becomes current although the extent changed during its resync",
               new Edit(
                   "master/repair/ReplicaCopyTask",
                   "now.version() == extent.version() ? commit(extent)",
-                  "DrainCoordinator.isQuiescent(now) ? commit(now)")),
+                  "ExtentQuiesceCoordinator.isQuiescent(now) ? commit(now)")),
           fault(
               "crash recovery",
               "replicas are not compared after a takeover",
@@ -180,7 +180,7 @@ final class PlantedFaults {
               new Edit(
                   "datanode/ReplicaMover",
                   "return disk.flush() .thenApply(done -> { table.put(replica, disk, header);",
-                  "return AsyncSteps.done().thenApply(done -> { table.put(replica, disk, header);")),
+                  "return FutureCombinators.done().thenApply(done -> { table.put(replica, disk, header);")),
           fault(
               "snapshots",
               "a snapshot is taken while extents are open",
@@ -241,7 +241,7 @@ final class PlantedFaults {
               "restore",
               "restored masters reuse pids",
               new Edit(
-                  "metadata/RestoreReconciler",
+                  "metadata/MasterRestoreReconciler",
                   "Math.max(tables.lastPid, reportSet.maxPid()) + PID_GAP",
                   "tables.lastPid")),
           fault(
@@ -273,7 +273,7 @@ final class PlantedFaults {
                   "files().sparseSegments(true)",
                   "files().sparseSegments(false)"),
               new Edit(
-                  "metadata/files/SegmentChangeHandler",
+                  "metadata/files/FileSegmentChangeHandler",
                   "if (!segment.spans.isEmpty()) {",
                   "if (false) {")),
           fault(

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.HistoryMarkerStore;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.RollbackMarkerStore;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ final class RestoreSimulation {
     cluster.run(Duration.ofSeconds(15));
     assertThatThrownBy(() -> cluster.read(survivor, 0, 1)).hasMessageContaining("lost the lease");
     written.forEach(this::checkKept);
-    var report = cluster.call(new AdminRequest.Restore(List.of()));
+    var report = cluster.call(new ClusterAdminRequest.Restore(List.of()));
     checkVolumes(report);
     checkLifeGoesOn();
   }
@@ -144,7 +144,7 @@ final class RestoreSimulation {
     dead = null;
     cluster.runUntil(
         "the rollback is detected",
-        () -> new HistoryMarkerStore(cluster.state()).witness().isPresent());
+        () -> new RollbackMarkerStore(cluster.state()).witness().isPresent());
     cluster.run(Duration.ofSeconds(15));
     return cluster.export();
   }
@@ -180,7 +180,7 @@ final class RestoreSimulation {
         .anyMatch(node -> cluster.stores(node).getFirst().holds(extent.pid()));
   }
 
-  private void checkVolumes(RestoreReport report) throws ClusterException {
+  private void checkVolumes(MasterRestoreReport report) throws ClusterException {
     for (var changed : report.volumes()) {
       var model = model(changed.name());
       if (changed.missingExtents() > 0) {
@@ -200,7 +200,7 @@ final class RestoreSimulation {
   }
 
   /// Whether a volume that was made since the backup could be made again.
-  private boolean adopt(RestoreReport report, String name) throws ClusterException {
+  private boolean adopt(MasterRestoreReport report, String name) throws ClusterException {
     var id = "%013x".formatted(ReplicaLabel.key(name));
     var origin = model(name).origin;
     if (origin != null && (!model(origin).inBackup || model(origin).deleted)) {
@@ -213,7 +213,7 @@ final class RestoreSimulation {
           .isEqualTo(Arrays.copyOf(unwritten, model(name).bytes.length));
       return false;
     }
-    cluster.call(new AdminRequest.Adopt(id, name + "-again", name, origin));
+    cluster.call(new ClusterAdminRequest.Adopt(id, name + "-again", name, origin));
     return true;
   }
 
@@ -231,8 +231,8 @@ final class RestoreSimulation {
     var fresh = create();
     cluster.await(write(fresh).detach());
     checkContent(fresh);
-    for (var found : cluster.call(new AdminRequest.Restore(List.of())).orphans()) {
-      cluster.call(new AdminRequest.Discard(found.id()));
+    for (var found : cluster.call(new ClusterAdminRequest.Restore(List.of())).orphans()) {
+      cluster.call(new ClusterAdminRequest.Discard(found.id()));
     }
     var inspector = new ClusterInvariantChecker(cluster, new AllowedFailures(cluster));
     cluster.runUntil(() -> inspector.flaw() == null, SimulatedCluster.TIMEOUT);

@@ -2,15 +2,15 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.util.Random;
 
 /// Masters that are restored from a backup, and backups of the data.
 class RestoreTest {
-  private static final AdminRequest.Restore REPORT = new AdminRequest.Restore(List.of());
+  private static final ClusterAdminRequest.Restore REPORT = new ClusterAdminRequest.Restore(List.of());
 
   @SeededTest(seeds = 40, nightly = 2000)
   void newerDataOnDatanodesIsKeptAndReported(Random random) throws IOException {
@@ -65,7 +65,7 @@ class RestoreTest {
 
     var report = it.cluster.call(REPORT);
     assertThat(report.volumes())
-        .containsExactly(new RestoreReport.ChangedVolume(ClusterScenario.VOLUME, 0, 1));
+        .containsExactly(new MasterRestoreReport.ChangedVolume(ClusterScenario.VOLUME, 0, 1));
     assertThat(report.staleDatanodes()).containsExactly(late);
     assertThat(it.status().problems())
         .map(Problem::message)
@@ -91,7 +91,7 @@ class RestoreTest {
     it.cluster.runUntil("the new one is up", () -> it.isUp("datanode-5"));
     it.cluster.run(ClusterScenario.seconds(2));
 
-    it.cluster.call(new AdminRequest.Discard(late));
+    it.cluster.call(new ClusterAdminRequest.Discard(late));
 
     assertThat(it.store(late).usedBytes()).isZero();
     it.cluster.runUntil("the latecomer is up", () -> it.isUp(late));
@@ -117,9 +117,9 @@ class RestoreTest {
 
     it.assertFilled(it.cluster.attach("gateway-2", ClusterScenario.VOLUME), 2);
     var found = it.cluster.call(REPORT).orphans().getFirst();
-    assertThat(found.kind()).isEqualTo(RestoreReport.OrphanCause.ROLLED_BACK);
+    assertThat(found.kind()).isEqualTo(MasterRestoreReport.OrphanCause.ROLLED_BACK);
     assertThat(found.volume()).isEqualTo(ClusterScenario.VOLUME);
-    it.cluster.call(new AdminRequest.Adopt(found.id(), "later", "later", "ones"));
+    it.cluster.call(new ClusterAdminRequest.Adopt(found.id(), "later", "later", "ones"));
     var later = it.cluster.attach("gateway-2", "later");
     assertThat(it.cluster.read(later, 0, 2)).containsExactly(3, 1);
     assertThat(it.cluster.read(later, it.extentBytes, 1)).containsExactly(1);
@@ -143,7 +143,7 @@ class RestoreTest {
         () -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
     ClusterScenario.assertRefused(
-        () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "aborted");
+        () -> it.cluster.call(new ClusterAdminRequest.HoldBackup("b", true)), Code.STALE, "aborted");
   }
 
   @SeededTest(seeds = 6, nightly = 200)
@@ -161,7 +161,7 @@ class RestoreTest {
     it.destroy(destroyed);
 
     it.cluster.restore(backup);
-    it.cluster.call(new AdminRequest.Restore(List.of(destroyed)));
+    it.cluster.call(new ClusterAdminRequest.Restore(List.of(destroyed)));
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
 
     assertThat(it.cluster.call(REPORT).missingFiles()).isEmpty();
@@ -176,7 +176,7 @@ class RestoreTest {
             random, 3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ofDays(1), 0));
     long id = it.uploadSealed();
     var backup = it.cluster.backUp("b", false);
-    it.change(new FileChange.Purge(id));
+    it.change(new ClusterFileChange.Purge(id));
     it.cluster.runUntil("its segment is freed", () -> it.storedBytes() == 0);
 
     it.cluster.restore(backup);
@@ -211,7 +211,7 @@ class RestoreTest {
         "it is sealed", () -> it.cluster.state().files().unsealedSegments().isEmpty());
 
     assertThat(it.cluster.call(REPORT).volumes())
-        .containsExactly(new RestoreReport.ChangedVolume(FileSegment.volume(segment), 1, 0));
+        .containsExactly(new MasterRestoreReport.ChangedVolume(FileSegment.volume(segment), 1, 0));
     assertThat(it.segment(it.upload(8)).id()).isNotEqualTo(segment);
     it.assertReadable();
   }
@@ -236,7 +236,7 @@ class RestoreTest {
       it.cluster.run(ClusterScenario.seconds(30));
       backup = it.cluster.backUp("c" + restores, false);
     }
-    it.change(new FileChange.Purge(kept));
+    it.change(new ClusterFileChange.Purge(kept));
     it.cluster.run(ClusterScenario.seconds(30));
 
     assertThat(it.storedBytes()).isEqualTo(storedBytes);
@@ -244,13 +244,13 @@ class RestoreTest {
     assertThat(it.status().problems())
         .map(Problem::message)
         .anyMatch(line -> line.contains("recover-files"));
-    it.cluster.call(new AdminRequest.Discard(volume));
+    it.cluster.call(new ClusterAdminRequest.Discard(volume));
     it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
   }
 
   private static void finishWithout(ClusterScenario it, String... datanodes)
       throws ClusterException {
-    it.cluster.call(new AdminRequest.Restore(List.of(datanodes)));
+    it.cluster.call(new ClusterAdminRequest.Restore(List.of(datanodes)));
     it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
   }
 }

@@ -10,11 +10,11 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.master.MasterMetadataBackup;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
@@ -152,7 +152,7 @@ final class SimulatedCluster {
   private Interceptor interceptor = (from, _, request, service) -> service.handle(from, request);
   private Observer observer = (_, _, _) -> {};
   private int submitted;
-  private @Nullable MetadataBackup backup;
+  private @Nullable MasterMetadataBackup backup;
 
   /// Starts all processes, and waits until the masters know the datanodes.
   SimulatedCluster(Random random, Shape shape) {
@@ -336,7 +336,7 @@ final class SimulatedCluster {
 
   /// The masters' state, as `lumeo cluster backup` gets it.
   byte[] backUp(String id, boolean freeze) throws ClusterException {
-    var part = call(new AdminRequest.Backup(id, freeze, 0));
+    var part = call(new ClusterAdminRequest.Backup(id, freeze, 0));
     assertThat(part.bytes().byteSize()).isEqualTo(part.totalBytes());
     return part.bytes().toArray(ValueLayout.JAVA_BYTE);
   }
@@ -347,7 +347,7 @@ final class SimulatedCluster {
     log.wipe();
     newest = new ClusterState(shape.geometry());
     newestDecision = 0;
-    backup = new MetadataBackup(shape.geometry(), image, List.of());
+    backup = new MasterMetadataBackup(shape.geometry(), image, List.of());
     names(PeerIdentity.Role.MASTER).forEach(this::start);
   }
 
@@ -419,7 +419,7 @@ final class SimulatedCluster {
   }
 
   void submit(ClusterVolumeChange change) throws ClusterException {
-    call(new AdminRequest.Submit("change-" + ++submitted, change));
+    call(new ClusterAdminRequest.Submit("change-" + ++submitted, change));
   }
 
   /// Creates a volume whose uuid is its name.

@@ -6,9 +6,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.files.AsyncFileClient;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
@@ -54,16 +54,16 @@ final class SimulatedFileClients {
   }
 
   /// Uploads a file as `ClusterFileStore` does.
-  CompletableFuture<FileRequest.ChangeReply> put(String gateway, String path, byte[] bytes) {
+  CompletableFuture<ClusterFileRequest.ChangeReply> put(String gateway, String path, byte[] bytes) {
     return upload(
         gateway,
         bytes,
-        content -> new FileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
+        content -> new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
   }
 
   /// The etag is the bytes in hex, so that every version says what it must hold.
-  CompletableFuture<FileRequest.ChangeReply> upload(
-      String gateway, byte[] bytes, Function<FileChange.UploadContent, FileChange> change) {
+  CompletableFuture<ClusterFileRequest.ChangeReply> upload(
+      String gateway, byte[] bytes, Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
     return on(
         gateway,
         client -> {

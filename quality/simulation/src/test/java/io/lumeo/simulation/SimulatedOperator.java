@@ -2,7 +2,7 @@ package io.lumeo.simulation;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -80,12 +80,12 @@ final class SimulatedOperator {
     var datanodes = cluster.names(PeerIdentity.Role.DATANODE);
     var node = pick(datanodes);
     switch (random.nextInt(9)) {
-      case 0, 1 -> send(new AdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
-      case 2 -> send(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
-      case 3, 4 -> send(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
-      case 5 -> send(new AdminRequest.Rebalance(random.nextInt(4) > 0));
-      case 6 -> send(new AdminRequest.ScrubNode(node, ScrubAction.START));
-      case 7 -> send(new AdminRequest.RemoveNode(node));
+      case 0, 1 -> send(new ClusterAdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
+      case 2 -> send(new ClusterAdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+      case 3, 4 -> send(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+      case 5 -> send(new ClusterAdminRequest.Rebalance(random.nextInt(4) > 0));
+      case 6 -> send(new ClusterAdminRequest.ScrubNode(node, ScrubAction.START));
+      case 7 -> send(new ClusterAdminRequest.RemoveNode(node));
       default -> start("datanode-" + (datanodes.size() + 1));
     }
   }
@@ -97,16 +97,16 @@ final class SimulatedOperator {
     int known = cluster.names(PeerIdentity.Role.MASTER).size();
     if (cluster.shape.masters() == 3 && mastersRemoved < 2 && random.nextBoolean()) {
       mastersRemoved++;
-      send(new AdminRequest.RemoveMaster(pick(members).node()));
+      send(new ClusterAdminRequest.RemoveMaster(pick(members).node()));
     } else if (known < 5) {
       start("master-" + (known + 1));
-      send(new AdminRequest.AddMaster(SimulatedCluster.member("master-" + (known + 1))));
+      send(new ClusterAdminRequest.AddMaster(SimulatedCluster.member("master-" + (known + 1))));
     }
   }
 
   /// So that a copy takes up to a second, and much happens meanwhile.
   void slowDownRepair() {
-    send(new AdminRequest.LimitRepair(cluster.shape.geometry().extentBytes() << random.nextInt(3)));
+    send(new ClusterAdminRequest.LimitRepair(cluster.shape.geometry().extentBytes() << random.nextInt(3)));
   }
 
   boolean isIdle() {
@@ -160,10 +160,10 @@ final class SimulatedOperator {
   }
 
   private void submit(ClusterVolumeChange change) {
-    send(new AdminRequest.Submit("operator-" + ++names, change));
+    send(new ClusterAdminRequest.Submit("operator-" + ++names, change));
   }
 
-  private void send(AdminRequest<?> request) {
+  private void send(ClusterAdminRequest<?> request) {
     trace.add(() -> "operator: " + SimulationTrace.brief(request));
     pending++;
     var _ =

@@ -3,8 +3,8 @@ package io.lumeo.simulation;
 import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
@@ -135,7 +135,7 @@ final class SimulatedUpgrade {
   }
 
   /// Hears of each command as it is committed.
-  void check(MetadataCommand command) {
+  void check(ClusterMetadataCommand command) {
     if (oldestMaster().equals(CURRENT)) {
       assertThat(NextProtocolVersion.requiredBy(command))
           .as("an old master cannot read %s", command)
@@ -151,14 +151,14 @@ final class SimulatedUpgrade {
       cluster.clock.schedule(
           Duration.ofSeconds(1),
           () -> {
-            var _ = cluster.send(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+            var _ = cluster.send(new ClusterAdminRequest.SetMode(node, NodeMode.IN_SERVICE));
           });
     }
   }
 
   private CompletableFuture<?> beginMaintenance(String node) {
     inMaintenance.add(node);
-    return cluster.send(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+    return cluster.send(new ClusterAdminRequest.SetMode(node, NodeMode.MAINTENANCE));
   }
 
   private boolean isOld(String node) {

@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,29 +24,29 @@ final class VolumeModelRegistry {
     return models.computeIfAbsent(uuid, VolumeModel::new);
   }
 
-  void follow(MetadataCommand command, MetadataCommandResult outcome, ClusterState after) {
-    if (command instanceof MetadataCommand.Batch batch
-        && outcome instanceof MetadataCommandResult.Batch each) {
+  void follow(ClusterMetadataCommand command, ClusterMetadataCommandResult outcome, ClusterState after) {
+    if (command instanceof ClusterMetadataCommand.Batch batch
+        && outcome instanceof ClusterMetadataCommandResult.Batch each) {
       for (int i = 0; i < batch.commands().size(); i++) {
         follow(batch.commands().get(i), each.outcomes().get(i), after);
       }
-    } else if (outcome instanceof MetadataCommandResult.Applied applied) {
+    } else if (outcome instanceof ClusterMetadataCommandResult.Applied applied) {
       switch (command) {
-        case MetadataCommand.GrantLease grant -> grant(grant, applied.commandIndex());
-        case MetadataCommand.EndLease end -> served.remove(end.volume());
-        case MetadataCommand.AbortOpen abandon ->
+        case ClusterMetadataCommand.GrantLease grant -> grant(grant, applied.commandIndex());
+        case ClusterMetadataCommand.EndLease end -> served.remove(end.volume());
+        case ClusterMetadataCommand.AbortOpen abandon ->
             after
                 .extent(abandon.pid())
                 .filter(extent -> extent.phase().needsRecovery())
                 .ifPresent(extent -> served.remove(extent.writer()));
-        case MetadataCommand.ChangeVolumes change when changes.add(change.id()) ->
+        case ClusterMetadataCommand.ChangeVolumes change when changes.add(change.id()) ->
             apply(change.change());
         default -> {} // the others move replicas, not content
       }
     }
   }
 
-  private void grant(MetadataCommand.GrantLease grant, long epoch) {
+  private void grant(ClusterMetadataCommand.GrantLease grant, long epoch) {
     // An attachment that resumes its lease is the same writer, and has lost nothing.
     if (grant.resumeEpoch() == 0 || !of(grant.volume()).holds(grant.resumeEpoch())) {
       of(grant.volume()).grant(epoch);

@@ -1,9 +1,9 @@
 package io.lumeo.simulation;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -87,7 +87,7 @@ final class VolumeSimulation {
           "  commit %s = %s"
               .formatted(SimulationTrace.brief(command), SimulationTrace.brief(outcome)));
       upgrade.check(command);
-      models.follow(command, (MetadataCommandResult) outcome, state);
+      models.follow(command, (ClusterMetadataCommandResult) outcome, state);
       inspector.check();
     });
   }
@@ -201,13 +201,13 @@ final class VolumeSimulation {
     for (var node : nodes) {
       if (node.mode() == NodeMode.MAINTENANCE
           || (node.mode() == NodeMode.DECOMMISSIONING && spare-- <= 0)) {
-        var _ = cluster.send(new AdminRequest.SetMode(node.id(), NodeMode.IN_SERVICE));
+        var _ = cluster.send(new ClusterAdminRequest.SetMode(node.id(), NodeMode.IN_SERVICE));
       }
       if (inspector.lacksFastDisk()) {
         cluster.tier(node.id()).orElseThrow().setCapacity(cluster.shape.diskBytes());
       }
       if (allowedFailures.isRotten()) {
-        var _ = cluster.send(new AdminRequest.ScrubNode(node.id(), ScrubAction.START));
+        var _ = cluster.send(new ClusterAdminRequest.ScrubNode(node.id(), ScrubAction.START));
       }
     }
   }
@@ -247,8 +247,8 @@ final class VolumeSimulation {
   }
 
   /// A log entry is a leader epoch and a command.
-  private static MetadataCommand decoded(byte[] entry) {
-    return MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+  private static ClusterMetadataCommand decoded(byte[] entry) {
+    return ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
   }
 
   private static final class NotHealthyError extends AssertionError {

@@ -9,7 +9,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -83,7 +83,7 @@ final class InMemoryPlanBuilder extends PlanBuilder<InMemoryPlanner.Effect, InMe
   }
 
   @Override
-  protected void update(VolumeUpdate update) throws NotFound {
+  protected void update(VolumeNameAndTagUpdate update) throws NotFound {
     var volume = content(update.uuid());
     step(
         update.title(),

@@ -9,8 +9,8 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -82,7 +82,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   private final InMemoryStorageState store;
   private final Map<String, UnfinishedPlan> unfinished = new LinkedHashMap<>();
   private final List<Plan> applied = new ArrayList<>();
-  private final List<InspectionRequest> inspections = new ArrayList<>();
+  private final List<SnapshotInspectionRequest> inspections = new ArrayList<>();
   private Random random = new Random(0);
   private double probability;
   private List<InjectedFault> mishaps = List.of();
@@ -314,7 +314,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   /// Returns all inspection requests.
-  public synchronized List<InspectionRequest> inspections() {
+  public synchronized List<SnapshotInspectionRequest> inspections() {
     return List.copyOf(inspections);
   }
 
@@ -563,7 +563,7 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  public synchronized SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     failToRead();
     if (progress.isCancelled()) {
@@ -578,17 +578,17 @@ public final class InMemoryStorageSystem implements StorageSystem {
       throw new StorageSystemException.TimedOut("the inspection took too long");
     }
     if (!snapshot.verifiable || snapshot.raw) {
-      var verdict = InspectionReport.Verdict.NOT_VERIFIABLE;
+      var verdict = SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
       var check =
           snapshot.raw
-              ? InspectionReport.CheckOutcome.withoutSignature("look", verdict)
-              : new InspectionReport.CheckOutcome("look", verdict, "it holds ntfs");
-      return new InspectionReport(List.of(check), List.of());
+              ? SnapshotInspectionReport.CheckOutcome.withoutSignature("look", verdict)
+              : new SnapshotInspectionReport.CheckOutcome("look", verdict, "it holds ntfs");
+      return new SnapshotInspectionReport(List.of(check), List.of());
     }
-    var checks = new ArrayList<InspectionReport.CheckOutcome>();
+    var checks = new ArrayList<SnapshotInspectionReport.CheckOutcome>();
     if (request.checkFileSystem()) {
       checks.add(
-          new InspectionReport.CheckOutcome(
+          new SnapshotInspectionReport.CheckOutcome(
               "check the file system",
               snapshot.readable && !snapshot.isInvalid(),
               snapshot.readable ? "nothing is wrong" : "its superblock is gone"));
@@ -597,24 +597,24 @@ public final class InMemoryStorageSystem implements StorageSystem {
         .sentinels()
         .forEach(path ->
             checks.add(
-                new InspectionReport.CheckOutcome(
+                new SnapshotInspectionReport.CheckOutcome(
                     "find " + path, snapshot.readable, "looked for")));
     request
         .checksums()
         .forEach((path, total) ->
             checks.add(
-                new InspectionReport.CheckOutcome(
+                new SnapshotInspectionReport.CheckOutcome(
                     "checksum of " + path, snapshot.readable, total)));
     var copied = new ArrayList<String>();
     for (var path : request.copyOut()) {
-      checks.add(new InspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
+      checks.add(new SnapshotInspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
       if (snapshot.readable && request.downloadTo() != null) {
         copied.add(download(path, request.downloadTo()));
       } else if (snapshot.readable) {
         copied.add(request.copyTo() + "/" + path.substring(path.lastIndexOf('/') + 1));
       }
     }
-    return new InspectionReport(checks, copied);
+    return new SnapshotInspectionReport(checks, copied);
   }
 
   /// Every file holds its own path.

@@ -2,7 +2,7 @@ package io.lumeo.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -35,7 +35,7 @@ public final class SpaceAccountingExample {
   /// A cluster that withholds provisioning commands from its datanodes until the test delivers
   /// them.
   public interface Cluster {
-    <R extends Record> R call(AdminRequest<R> request) throws IOException;
+    <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException;
 
     /// Fills a block at each offset with `value`, and flushes.
     void write(String volume, List<Long> offsets, int value) throws IOException;
@@ -63,7 +63,7 @@ public final class SpaceAccountingExample {
 
   /// The eight rows, and the tables of all extents.
   public void inTheReplayProfile() throws IOException {
-    cluster.call(new AdminRequest.SetSpaceProfile(true));
+    cluster.call(new ClusterAdminRequest.SetSpaceProfile(true));
     create();
     writeEightExtents(1);
     scan();
@@ -147,7 +147,7 @@ public final class SpaceAccountingExample {
   }
 
   private void submit(String id, ClusterVolumeChange change) throws IOException {
-    cluster.call(new AdminRequest.Submit(id, change));
+    cluster.call(new ClusterAdminRequest.Submit(id, change));
   }
 
   private void writeEightExtents(int value) throws IOException {
@@ -156,7 +156,7 @@ public final class SpaceAccountingExample {
   }
 
   private void scan() throws IOException {
-    cluster.call(new AdminRequest.ScanSpace());
+    cluster.call(new ClusterAdminRequest.ScanSpace());
   }
 
   /// The commands of both datanodes that make the eight extents thin, or thick.
@@ -189,12 +189,12 @@ public final class SpaceAccountingExample {
   }
 
   private ClusterStatus.SpaceUsage space() throws IOException {
-    return cluster.call(new AdminRequest.GetStatus(false)).space();
+    return cluster.call(new ClusterAdminRequest.GetStatus(false)).space();
   }
 
   /// The cluster, each node, its reported thin use, and shared/unique of the three volumes.
   private String row() throws IOException {
-    var status = cluster.call(new AdminRequest.GetStatus(false));
+    var status = cluster.call(new ClusterAdminRequest.GetStatus(false));
     var node = status.datanodes().getFirst().space();
     assertEquals(node, status.datanodes().getLast().space());
     var row = new StringBuilder();
@@ -203,7 +203,7 @@ public final class SpaceAccountingExample {
             .formatted(
                 status.space().allocatedBytes(), node.allocatedBytes(), node.thinUsedBytes()));
     for (var name : List.of("volume1", "snap1", "volume2")) {
-      var found = cluster.call(new AdminRequest.GetVolumes(List.of(name))).volumes();
+      var found = cluster.call(new ClusterAdminRequest.GetVolumes(List.of(name))).volumes();
       row.append(
           found.isEmpty()
               ? " -"
@@ -213,7 +213,7 @@ public final class SpaceAccountingExample {
   }
 
   private List<String> extents(String volume) throws IOException {
-    return cluster.call(new AdminRequest.ListExtents(volume, 0, 100)).extents().stream()
+    return cluster.call(new ClusterAdminRequest.ListExtents(volume, 0, 100)).extents().stream()
         .map(it ->
             extent(
                 it.slot().pid(),

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -29,9 +29,9 @@ class ModelAsJsonTest {
         Inventory.class,
         UsageSample.class,
         SnapshotDelta.class,
-        SnapshotSpace.class,
-        InspectionRequest.class,
-        InspectionReport.class
+        ReclaimableSnapshotSpace.class,
+        SnapshotInspectionRequest.class,
+        SnapshotInspectionReport.class
       })
   void modelRoundTrips(Class<?> type) throws InvalidJsonException {
     RecordSamples.assertRoundTrip(type);

@@ -79,14 +79,14 @@ public final class SnapshotCopier {
   /// @param pool the UUID of the target pool
   /// @throws NotFound if the snapshot does not exist
   /// @throws Refused if it is not a complete, read-only snapshot
-  public CopyPreview preview(String snapshot, String pool) throws StorageSystemException {
+  public SnapshotCopyPreview preview(String snapshot, String pool) throws StorageSystemException {
     return preview(snapshot, pool, source.basicInventory(), target.basicInventory());
   }
 
   /// Like [#preview], with all the checks of [#copy].
   ///
   /// @throws StorageSystemException if the copy would be rejected or would not fit
-  public CopyPreview dryRun(SnapshotCopyRequest request) throws StorageSystemException {
+  public SnapshotCopyPreview dryRun(SnapshotCopyRequest request) throws StorageSystemException {
     var targetInventory = target.basicInventory();
     var proposal =
         preview(request.snapshot(), request.pool(), source.basicInventory(), targetInventory);
@@ -97,7 +97,7 @@ public final class SnapshotCopier {
     return proposal;
   }
 
-  private CopyPreview preview(
+  private SnapshotCopyPreview preview(
       String uuid, String pool, Inventory sourceInventory, Inventory targetInventory)
       throws StorageSystemException {
     var snapshot = sourceInventory.volume(uuid).orElseThrow(() -> notFound(source, uuid));
@@ -113,7 +113,7 @@ public final class SnapshotCopier {
             .findFirst()
             .or(() -> original(snapshot, pool, targetInventory));
     if (existing.isPresent()) {
-      return new CopyPreview(
+      return new SnapshotCopyPreview(
           snapshot,
           existing,
           Optional.empty(),
@@ -127,7 +127,7 @@ public final class SnapshotCopier {
       if (isCopyOf(incomplete, uuid) && (baseUuid.isEmpty() || older.isPresent())) {
         var base =
             pairs.stream().filter(pair -> older.equals(Optional.of(pair.snapshot()))).findFirst();
-        return new CopyPreview(
+        return new SnapshotCopyPreview(
             snapshot,
             Optional.empty(),
             Optional.of(incomplete),
@@ -136,7 +136,7 @@ public final class SnapshotCopier {
       }
     }
     var base = closest(snapshot, pairs.stream());
-    return new CopyPreview(
+    return new SnapshotCopyPreview(
         snapshot,
         Optional.empty(),
         Optional.empty(),
@@ -267,7 +267,7 @@ public final class SnapshotCopier {
   /// @throws StorageSystemException.Cancelled if it is cancelled; the next attempt resumes it
   /// @throws StorageSystemException.CommandFailed if the new copy differs from the snapshot; it is
   ///   deleted
-  public CopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress)
+  public SnapshotCopyResult copy(SnapshotCopyRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var operation = new CopyOperation(request, progress);
     while (true) {
@@ -293,7 +293,7 @@ public final class SnapshotCopier {
     }
 
     /// Returns empty if another attempt is needed.
-    Optional<CopyResult> attempt() throws StorageSystemException {
+    Optional<SnapshotCopyResult> attempt() throws StorageSystemException {
       var sourceInventory = source.basicInventory();
       var targetInventory = target.basicInventory();
       var proposal = preview(request.snapshot(), request.pool(), sourceInventory, targetInventory);
@@ -307,7 +307,7 @@ public final class SnapshotCopier {
       return copied;
     }
 
-    private Optional<CopyResult> verifyExisting(SnapshotCopyPair pair)
+    private Optional<SnapshotCopyResult> verifyExisting(SnapshotCopyPair pair)
         throws StorageSystemException {
       if (!stillMatches(pair)) {
         if (isCopyOf(pair.copy(), request.snapshot())) {
@@ -324,8 +324,8 @@ public final class SnapshotCopier {
       return Optional.of(result(pair.copy(), Optional.empty(), true));
     }
 
-    private Optional<CopyResult> create(
-        CopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
+    private Optional<SnapshotCopyResult> create(
+        SnapshotCopyPreview proposal, Inventory sourceInventory, Inventory targetInventory)
         throws StorageSystemException {
       var snapshot = proposal.snapshot();
       closest(snapshot, pairs(snapshot, request.pool(), sourceInventory, targetInventory))
@@ -356,7 +356,7 @@ public final class SnapshotCopier {
       return verifyAndComplete(proposal, copy);
     }
 
-    private String beginOrResume(CopyPreview proposal, TargetSpaceChecker targetSpace)
+    private String beginOrResume(SnapshotCopyPreview proposal, TargetSpaceChecker targetSpace)
         throws StorageSystemException {
       var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
       warnings.addAll(sectors.warnings());
@@ -373,7 +373,7 @@ public final class SnapshotCopier {
       return begin(beginCopyChange(request, proposal, sectors.addTo(request.tags())));
     }
 
-    private Optional<CopyResult> verifyAndComplete(CopyPreview proposal, String uuid)
+    private Optional<SnapshotCopyResult> verifyAndComplete(SnapshotCopyPreview proposal, String uuid)
         throws StorageSystemException {
       var copy = target.basicInventory().volume(uuid).orElseThrow(() -> notFound(target, uuid));
       var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
@@ -417,8 +417,8 @@ public final class SnapshotCopier {
               .formatted(pair.snapshot().name(), pair.copy().name()));
     }
 
-    private CopyResult result(Volume copy, Optional<SnapshotCopyPair> base, boolean unchanged) {
-      return new CopyResult(
+    private SnapshotCopyResult result(Volume copy, Optional<SnapshotCopyPair> base, boolean unchanged) {
+      return new SnapshotCopyResult(
           copy.uuid(),
           copy.name(),
           transferredBytes,
@@ -432,7 +432,7 @@ public final class SnapshotCopier {
   /// gone.
   private void removeUnresumable(
       SnapshotCopyRequest request,
-      CopyPreview proposal,
+      SnapshotCopyPreview proposal,
       Inventory sourceInventory,
       Inventory targetInventory)
       throws StorageSystemException {
@@ -466,7 +466,7 @@ public final class SnapshotCopier {
   }
 
   private static Change.BeginCopy beginCopyChange(
-      SnapshotCopyRequest request, CopyPreview proposal, SortedSet<String> tags) {
+      SnapshotCopyRequest request, SnapshotCopyPreview proposal, SortedSet<String> tags) {
     var snapshot = proposal.snapshot();
     return new Change.BeginCopy(
         request.pool(),
@@ -480,7 +480,7 @@ public final class SnapshotCopier {
   }
 
   /// A clone of the base has the base's size, which may be too small.
-  private void extendIfNeeded(String copy, CopyPreview proposal) throws StorageSystemException {
+  private void extendIfNeeded(String copy, SnapshotCopyPreview proposal) throws StorageSystemException {
     long currentBytes =
         proposal
             .resumable()

@@ -81,7 +81,7 @@ class SnapshotCopierTest {
         snapshot.uuid(), pool, "home-" + snapshot.name(), new TreeSet<>(), "there");
   }
 
-  private CopyResult copy(Volume snapshot) throws StorageSystemException {
+  private SnapshotCopyResult copy(Volume snapshot) throws StorageSystemException {
     return copier.copy(request(snapshot), ProgressMonitor.none());
   }
 

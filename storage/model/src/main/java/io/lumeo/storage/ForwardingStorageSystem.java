@@ -1,8 +1,8 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -93,7 +93,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return forward(target -> target.snapshotSpace(pool));
   }
 
@@ -188,7 +188,7 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     return forward(target -> target.inspect(request, progress));
   }

@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageSystemException.Busy;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -21,13 +21,13 @@ public final class IoExceptionMapper {
   ///
   /// @param action the action that failed: `take snapshot 'day'`
   public static StorageSystemException map(String action, IOException failure) {
-    var text = "could not %s: %s".formatted(action, ProblemSource.problemOf(failure).detail());
+    var text = "could not %s: %s".formatted(action, ProblemDescribingException.problemOf(failure).detail());
     return switch (failure) {
       case StorageException known -> map(text, known);
       case InterruptedIOException _ -> new Cancelled(text);
       default ->
           new CommandFailed(
-              text, failure, ProblemSource.problemOf(failure).remedies().toArray(Remedy[]::new));
+              text, failure, ProblemDescribingException.problemOf(failure).remedies().toArray(Remedy[]::new));
     };
   }
 

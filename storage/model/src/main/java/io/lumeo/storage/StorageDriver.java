@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -57,7 +57,7 @@ public interface StorageDriver {
       Map<String, String> options,
       Path state,
       InstantSource clock,
-      VolumeInspector inspector)
+      VolumeFileSystemInspector inspector)
       throws StorageSystemException {
     return open(name, options, state, clock);
   }

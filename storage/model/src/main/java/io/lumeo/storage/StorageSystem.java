@@ -3,8 +3,8 @@ package io.lumeo.storage;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -101,7 +101,7 @@ public interface StorageSystem {
   /// @param pool the pool's UUID
   /// @return an empty list if the system cannot measure it
   /// @throws StorageSystemException if the mappings cannot be read
-  default List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  default List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return List.of();
   }
 
@@ -264,6 +264,6 @@ public interface StorageSystem {
   ///
   /// @throws StorageSystemException if the inspection cannot be run; failed checks are reported in
   ///   the result
-  InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException;
 }

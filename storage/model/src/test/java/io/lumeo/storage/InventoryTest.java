@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.PoolTraits.SpaceSharing;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.Verdict;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyAdvisorTest;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -181,13 +181,13 @@ public class InventoryTest {
 
   @Test
   void anInspectionThatCheckedNothingHasNotPassed() {
-    assertThat(new InspectionReport(List.of(), List.of()).passed()).isFalse();
-    assertThat(new InspectionReport(List.of(finding(true), finding(false)), List.of()).passed())
+    assertThat(new SnapshotInspectionReport(List.of(), List.of()).passed()).isFalse();
+    assertThat(new SnapshotInspectionReport(List.of(finding(true), finding(false)), List.of()).passed())
         .isFalse();
-    assertThat(new InspectionReport(List.of(finding(true)), List.of()).passed()).isTrue();
-    var unknown = new InspectionReport.CheckOutcome("ntfs", Verdict.NOT_VERIFIABLE, "");
+    assertThat(new SnapshotInspectionReport(List.of(finding(true)), List.of()).passed()).isTrue();
+    var unknown = new SnapshotInspectionReport.CheckOutcome("ntfs", Verdict.NOT_VERIFIABLE, "");
     assertThat(List.of(unknown, finding(true), finding(false)))
-        .extracting(other -> new InspectionReport(List.of(unknown, other), List.of()).verdict())
+        .extracting(other -> new SnapshotInspectionReport(List.of(unknown, other), List.of()).verdict())
         .containsExactly(Verdict.NOT_VERIFIABLE, Verdict.PASSED, Verdict.FAILED);
   }
 
@@ -201,8 +201,8 @@ public class InventoryTest {
     assertThat(new HealthStatus(HealthStatus.State.FAILED, "gone").isOk()).isFalse();
   }
 
-  private static InspectionReport.CheckOutcome finding(boolean passed) {
-    return new InspectionReport.CheckOutcome("e2fsck -fn", passed, "");
+  private static SnapshotInspectionReport.CheckOutcome finding(boolean passed) {
+    return new SnapshotInspectionReport.CheckOutcome("e2fsck -fn", passed, "");
   }
 
   private static Pool pool(String uuid, String name, @Nullable String parent) {

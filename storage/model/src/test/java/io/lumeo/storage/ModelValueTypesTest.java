@@ -3,7 +3,7 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
@@ -92,9 +92,9 @@ class ModelValueTypesTest {
             new PlanOutcome("1", PlanOutcome.Result.UNDONE, List.of("v"), List.of(), List.of()));
     assertThat(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()))
         .isEqualTo(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()));
-    assertThat(new InspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")))
+    assertThat(new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")))
         .isEqualTo(
-            new InspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")));
+            new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")));
     assertThat(new FileSystemInfo("xfs", null, "/srv", null))
         .isNotEqualTo(new FileSystemInfo("xfs", null, null, null));
     assertThat(new FileSystemInfo("crypto_LUKS", "u", null, null).isLocked()).isTrue();

@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SubcommandDefinition;
-import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.service.cluster.ClusterFileService;
 import io.lumeo.service.cluster.FileInfoFormatter;
 import io.lumeo.storage.StorageSystemException;
@@ -46,7 +46,7 @@ public final class ClusterFileCommands {
   void status(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
-    printer.document(status, () -> ClusterFileFormatter.status(status, printer));
+    printer.document(status, () -> FileCommandOutputFormatter.status(status, printer));
   }
 
   @Command(
@@ -117,7 +117,7 @@ public final class ClusterFileCommands {
   @Command(name = "list", description = "List files and directories by path prefix.")
   void list(@Mixin FileListOptions options) throws StorageSystemException, IOException {
     var rows = files(options, false).list(options.listing());
-    session.printer(options).list(rows, ClusterFileFormatter.ROWS);
+    session.printer(options).list(rows, FileCommandOutputFormatter.ROWS);
   }
 
   @Command(
@@ -185,8 +185,8 @@ public final class ClusterFileCommands {
       throws StorageSystemException, IOException {
     var verified = files(options, false).verify(name);
     var printer = session.printer(options);
-    printer.document(verified, () -> ClusterFileFormatter.verified(verified, printer));
-    if (verified.flaws().stream().anyMatch(FileDefect::damaged)) {
+    printer.document(verified, () -> FileCommandOutputFormatter.verified(verified, printer));
+    if (verified.flaws().stream().anyMatch(DamagedFileRange::damaged)) {
       return ExitCode.DAMAGED.code();
     }
     return (verified.flaws().isEmpty() ? ExitCode.OK : ExitCode.UNREACHABLE).code();
@@ -233,7 +233,7 @@ public final class ClusterFileCommands {
   @Command(name = "rules", description = "List the storage rules of all directories.")
   void rules(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var rules = files(options, false).rules();
-    session.printer(options).list(rules, ClusterFileFormatter.RULES);
+    session.printer(options).list(rules, FileCommandOutputFormatter.RULES);
   }
 
   @Command(
@@ -256,7 +256,7 @@ public final class ClusterFileCommands {
   @Command(name = "gc", description = "Reclaim the space of deleted files now.")
   void gc(@Mixin ClusterOptions options) throws StorageSystemException, IOException {
     var totals = files(options, false).collectGarbage();
-    session.printer(options).done(ClusterFileFormatter.segments(totals), totals);
+    session.printer(options).done(FileCommandOutputFormatter.segments(totals), totals);
   }
 
   /// Parses a download target. [Path] drops the trailing slash that marks a directory.

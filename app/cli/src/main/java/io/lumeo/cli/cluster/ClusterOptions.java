@@ -1,7 +1,7 @@
 package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.CliHostOptions;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.storage.StorageSystemException;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options that choose a cluster.
-class ClusterOptions extends HostOptions {
+class ClusterOptions extends CliHostOptions {
   @Option(
       names = "--credentials",
       paramLabel = "DIR",

@@ -2,8 +2,8 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.DurationConverter;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
 import io.lumeo.service.cluster.DirectoryRuleRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ final class DirectoryRuleOptions extends ClusterOptions {
   static final class RetentionConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      return text.equals("forever") ? DirectoryRule.FOREVER : new DurationConverter().convert(text);
+      return text.equals("forever") ? DirectoryStorageRule.FOREVER : new DurationConverter().convert(text);
     }
   }
 
@@ -75,7 +75,7 @@ final class DirectoryRuleOptions extends ClusterOptions {
         directory,
         anyPrefix,
         remove,
-        new DirectoryRuleUpdate(
+        new DirectoryStorageRuleUpdate(
             keepVersions, keepTrash, replicas, erasureCoding, erasureCodingAfter, minBytes));
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.cluster.files.FileRecovery;
+import io.lumeo.cluster.files.ClusterFileRecovery;
 import io.lumeo.cluster.files.RecoveredFile;
 import io.lumeo.common.text.HumanFormat;
 import java.time.temporal.ChronoUnit;
@@ -12,7 +12,7 @@ import java.util.List;
 final class FileRecoveryFormatter {
   private FileRecoveryFormatter() {}
 
-  static void print(FileRecovery.Result result, boolean dryRun, ResultPrinter printer) {
+  static void print(ClusterFileRecovery.Result result, boolean dryRun, ResultPrinter printer) {
     if (result.files().isEmpty()) {
       printer.line("found no files that were uploaded or moved since the backup");
     } else {

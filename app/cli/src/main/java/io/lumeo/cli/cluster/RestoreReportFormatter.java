@@ -3,7 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import java.time.temporal.ChronoUnit;
@@ -12,15 +12,15 @@ import java.util.Optional;
 
 /// Formats the report of a metadata restore.
 final class RestoreReportFormatter {
-  private static final List<Column<RestoreReport.ChangedVolume>> VOLUMES =
+  private static final List<Column<MasterRestoreReport.ChangedVolume>> VOLUMES =
       List.of(
-          Column.text("VOLUME", RestoreReport.ChangedVolume::name),
-          Column.number("NEWER EXTENTS", RestoreReport.ChangedVolume::newerExtents),
-          Column.number("MISSING EXTENTS", RestoreReport.ChangedVolume::missingExtents));
+          Column.text("VOLUME", MasterRestoreReport.ChangedVolume::name),
+          Column.number("NEWER EXTENTS", MasterRestoreReport.ChangedVolume::newerExtents),
+          Column.number("MISSING EXTENTS", MasterRestoreReport.ChangedVolume::missingExtents));
 
-  private static final List<Column<RestoreReport.OrphanGroup>> ORPHANS =
+  private static final List<Column<MasterRestoreReport.OrphanGroup>> ORPHANS =
       List.of(
-          Column.text("ORPHAN", RestoreReport.OrphanGroup::id),
+          Column.text("ORPHAN", MasterRestoreReport.OrphanGroup::id),
           Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
           Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
           Column.text("DESCRIPTION", ClusterRecoveryService::describeOrphan));
@@ -28,7 +28,7 @@ final class RestoreReportFormatter {
   private RestoreReportFormatter() {}
 
   /// Describes the remaining work; empty when the restore has finished.
-  static Optional<String> remaining(RestoreReport report) {
+  static Optional<String> remaining(MasterRestoreReport report) {
     if (report.finishedAt() != null) {
       return Optional.empty();
     }
@@ -39,7 +39,7 @@ final class RestoreReportFormatter {
             : "waiting: " + String.join("; ", report.waitReasons()));
   }
 
-  static void print(RestoreReport report, ResultPrinter printer) {
+  static void print(MasterRestoreReport report, ResultPrinter printer) {
     var finishedAt = report.finishedAt();
     if (finishedAt == null) {
       printer.line(remaining(report).orElseThrow());

@@ -1,8 +1,8 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeService;
@@ -16,22 +16,22 @@ import java.util.function.Function;
 record LvmCliSession(CliSession session) {
   @FunctionalInterface
   interface ServiceCall<S> {
-    ChangeReport on(S service, StorageAddress address) throws StorageSystemException, IOException;
+    ChangeSetResult on(S service, StorageAddress address) throws StorageSystemException, IOException;
   }
 
-  int onGroup(ChangeOptions options, StorageAddress address, ServiceCall<VolumeGroupService> call)
+  int onGroup(CliChangeOptions options, StorageAddress address, ServiceCall<VolumeGroupService> call)
       throws StorageSystemException, IOException {
     return run(options, address, VolumeGroupService::new, call);
   }
 
-  int onVolume(ChangeOptions options, StorageAddress address, ServiceCall<VolumeService> call)
+  int onVolume(CliChangeOptions options, StorageAddress address, ServiceCall<VolumeService> call)
       throws StorageSystemException, IOException {
     return run(options, address, VolumeService::new, call);
   }
 
   /// Returns the exit code.
   <S> int run(
-      ChangeOptions options,
+      CliChangeOptions options,
       StorageAddress address,
       Function<ServiceContext, S> service,
       ServiceCall<S> call)

@@ -1,6 +1,6 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
@@ -25,7 +25,7 @@ final class LvmMaintenanceCommands {
 
   @Command(name = "backup", description = "Refresh LVM's backup of a volume group's metadata.")
   int backup(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onGroup(
@@ -36,7 +36,7 @@ final class LvmMaintenanceCommands {
       name = "metadata",
       description = "Rewrite outdated or damaged copies of a volume group's metadata.")
   int metadata(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onGroup(
@@ -45,7 +45,7 @@ final class LvmMaintenanceCommands {
 
   @Command(name = "resize", description = "Resize physical volumes whose devices have grown.")
   int resize(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onGroup(
@@ -56,7 +56,7 @@ final class LvmMaintenanceCommands {
       name = "monitor",
       description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
   int monitor(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onGroup(options, name, VolumeGroupService::monitor);
@@ -66,7 +66,7 @@ final class LvmMaintenanceCommands {
       name = "autoactivate",
       description = "Activate a volume automatically with its volume group.")
   int autoactivate(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onVolume(

@@ -1,6 +1,6 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.StorageSystemException;
@@ -24,7 +24,7 @@ final class LvmSnapshotCommands {
 
   @Command(name = "extend", description = "Extend the copy-on-write store of a classic snapshot.")
   int extend(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot: GROUP/NAME.")
           StorageAddress snapshot,
       @Parameters(paramLabel = "SIZE", description = "New size, or +SIZE to add.") SizeChange size)

@@ -1,7 +1,7 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.pool.ThinPoolSpec;
@@ -30,7 +30,7 @@ final class LvmThinPoolCommands {
 
   @Command(name = "create", description = "Create a thin pool in a volume group.")
   int create(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Parameters(paramLabel = "NAME", description = "Pool name.") String name,
       @Parameters(paramLabel = "SIZE", description = "Data size.") ByteSize size,

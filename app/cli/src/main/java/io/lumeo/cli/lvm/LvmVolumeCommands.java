@@ -1,6 +1,6 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -27,7 +27,7 @@ final class LvmVolumeCommands {
       name = "activate",
       description = "Activate a volume or snapshot, ignoring its activation-skip flag.")
   int activate(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onVolume(
@@ -36,7 +36,7 @@ final class LvmVolumeCommands {
 
   @Command(name = "deactivate", description = "Deactivate an unused volume.")
   int deactivate(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onVolume(
@@ -50,7 +50,7 @@ final class LvmVolumeCommands {
         "The key file's path is recorded in a volume tag."
       })
   int unlock(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name,
       @Option(
               names = "--key-file",
@@ -64,7 +64,7 @@ final class LvmVolumeCommands {
 
   @Command(name = "lock", description = "Lock an encrypted volume.")
   int lock(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)
       throws StorageSystemException, IOException {
     return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeLookup.any(at)));

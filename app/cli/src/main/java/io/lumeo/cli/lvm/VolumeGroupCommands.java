@@ -1,6 +1,6 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -30,7 +30,7 @@ final class VolumeGroupCommands {
         "Devices with a file system, a partition table or another signature are rejected."
       })
   int extend(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") StorageAddress group,
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)

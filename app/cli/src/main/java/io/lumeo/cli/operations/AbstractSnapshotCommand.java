@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OperationResultRow;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.storage.naming.StorageAddress;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -46,12 +46,12 @@ abstract class AbstractSnapshotCommand implements Callable<Integer> {
   }
 
   /// Prints the results, and returns their exit code.
-  int print(SnapshotReport report) {
+  int print(SnapshotOperationResults report) {
     return print(report, List.of());
   }
 
   /// @param notes additional lines, printed only in human-readable formats
-  int print(SnapshotReport found, List<String> notes) {
+  int print(SnapshotOperationResults found, List<String> notes) {
     var lines = found.results().stream().map(OperationResultRow::of).toList();
     var printer = session.printer(options);
     printer.document(
@@ -65,7 +65,7 @@ abstract class AbstractSnapshotCommand implements Callable<Integer> {
   }
 
   /// Describes the snapshot that was selected by time.
-  private Optional<String> selection(SnapshotReport found) {
+  private Optional<String> selection(SnapshotOperationResults found) {
     var path = address.path();
     var taken = found.snapshot().createdAt();
     return taken == null || !path.contains("@") || path.endsWith("@" + found.snapshot().name())

@@ -3,8 +3,8 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
-import io.lumeo.service.local.DaemonService;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.DaemonRunnerService;
+import io.lumeo.service.local.StorageSystemSelector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -38,9 +38,9 @@ final class AgentCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    new DaemonService(
+    new DaemonRunnerService(
             session.context(
-                SystemSelector.of(null, configuration), new OutputOption(), false, false))
+                StorageSystemSelector.of(null, configuration), new OutputOption(), false, false))
         .runAgent(
             monitoring,
             file -> session.console().print("managing the hosts of %s%n".formatted(file)));

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.monitoring.AlertService;
@@ -39,7 +39,7 @@ record AlertCommands(CliSession session) {
       name = "list",
       description = "List firing alerts that are not silenced, most severe first.")
   void list(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(arity = "0..1", paramLabel = "SYSTEM", description = "Show only this system.")
           @Nullable String system)
       throws StorageSystemException, IOException {
@@ -90,7 +90,7 @@ record AlertCommands(CliSession session) {
 
   @Command(name = "test", description = "Send a test notification.")
   int test(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "CHANNEL",

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.audit.AuditNameResolver;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 record AuditCommands(CliSession session) {
 
   @Command(name = "list", description = "List audit records, newest first.")
-  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilterOptions filter)
+  void list(@Mixin CliConfigurationOptions options, @Mixin AuditFilterOptions filter)
       throws StorageSystemException, IOException {
     var found = new AuditService(session.context(options)).search(filter.filter());
     session.printer(options).list(found.lines(), columns(found.names()));
@@ -45,7 +45,7 @@ record AuditCommands(CliSession session) {
         "Reports the first modified, missing or reordered record.",
         "Also lists changes that started but have no recorded outcome."
       })
-  void verify(@Mixin ConfigurationOptions options) throws IOException {
+  void verify(@Mixin CliConfigurationOptions options) throws IOException {
     var checked = new AuditService(session.context(options)).verify();
     session.printer(options).done(summary(checked), checked);
   }

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.GrowthExplanation;
+import io.lumeo.agent.runs.AutoExtendExplanation;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.policy.PolicyRunService;
@@ -16,15 +16,15 @@ import picocli.CommandLine.Mixin;
 /// `lumeo grow`: explains and runs the auto-extend rules.
 @Command(name = "grow", synopsisSubcommandLabel = "COMMAND")
 record AutoExtendCommands(CliSession session) {
-  private static final List<Column<GrowthExplanation>> COLUMNS =
+  private static final List<Column<AutoExtendExplanation>> COLUMNS =
       List.of(
-          Column.text("HOST", GrowthExplanation::host),
-          Column.text("OBJECT", GrowthExplanation::object),
-          Column.text("DECISION", GrowthExplanation::decision),
-          Column.text("REASON", GrowthExplanation::reason));
+          Column.text("HOST", AutoExtendExplanation::host),
+          Column.text("OBJECT", AutoExtendExplanation::object),
+          Column.text("DECISION", AutoExtendExplanation::decision),
+          Column.text("REASON", AutoExtendExplanation::reason));
 
   @Command(name = "explain", description = "Explain the current decision of each auto-extend rule.")
-  int explain(@Mixin HostOptions options) throws StorageSystemException, IOException {
+  int explain(@Mixin CliHostOptions options) throws StorageSystemException, IOException {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
         .printer(options)
@@ -40,7 +40,7 @@ record AutoExtendCommands(CliSession session) {
         "Apply the auto-extend rules now.",
         "The agent applies the rules after every poll."
       })
-  int run(@Mixin ManualRunOptions options) throws IOException, InterruptedException {
+  int run(@Mixin ManualJobOptions options) throws IOException, InterruptedException {
     return session.print(options, new MaintenanceService(session.context(options)).grow());
   }
 }

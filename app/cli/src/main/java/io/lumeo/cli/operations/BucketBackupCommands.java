@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -9,7 +9,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.SnapshotBackup;
 import io.lumeo.copies.buckets.TrashedBackup;
 import io.lumeo.service.backup.BackupBucketService;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class BucketBackupCommands {
   }
 
   /// The options of commands that modify a bucket. The configuration selects the audit log.
-  static class ModifyOptions extends ConfigurationOptions {
+  static class ModifyOptions extends CliConfigurationOptions {
     @Option(
         names = {"-n", "--dry-run"},
         description = "Show the changes without applying them.")
@@ -160,7 +160,7 @@ final class BucketBackupCommands {
 
   private BackupBucketService open(String url, OutputOption output) throws StorageSystemException {
     return BackupBucketService.open(
-        session.context(SystemSelector.DEFAULT, output, false, false), url);
+        session.context(StorageSystemSelector.DEFAULT, output, false, false), url);
   }
 
   private int printDeleted(

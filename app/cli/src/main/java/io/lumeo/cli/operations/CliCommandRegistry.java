@@ -7,10 +7,10 @@ import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.cluster.AccessKeyCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
 import io.lumeo.cli.cluster.ClusterFileCommands;
-import io.lumeo.cli.cluster.UpgradeCommand;
+import io.lumeo.cli.cluster.ClusterUpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.NativePoolCommands;
-import io.lumeo.cli.storage.StorageCommands;
+import io.lumeo.cli.storage.StorageCommandRegistry;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.List;
@@ -32,11 +32,11 @@ public final class CliCommandRegistry {
     var session = new CliSession(environment, console, stop);
 
     return Stream.of(
-            StorageCommands.entries(session),
+            StorageCommandRegistry.entries(session),
             NativePoolCommands.entries(session),
             ClusterCommands.entries(session),
             ClusterFileCommands.entries(session),
-            List.of(UpgradeCommand.entry(session), LvmCommands.entry(session)),
+            List.of(ClusterUpgradeCommand.entry(session), LvmCommands.entry(session)),
             List.of(AccessKeyCommands.entry(session)),
             operations(session, monitoring))
         .flatMap(List::stream)

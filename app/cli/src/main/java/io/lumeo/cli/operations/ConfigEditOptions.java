@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import picocli.CommandLine.Option;
 
 /// The options of a command that edits the configuration.
-class ConfigEditOptions extends ConfigurationOptions {
+class ConfigEditOptions extends CliConfigurationOptions {
   @Option(
       names = {"-n", "--dry-run"},
       description = "Show the changes without applying them.")

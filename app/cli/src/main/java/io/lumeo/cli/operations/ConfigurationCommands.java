@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -10,9 +10,9 @@ import io.lumeo.configuration.AutoscalerConfigImporter;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationSchema;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.service.config.ConfigurationService;
-import io.lumeo.service.config.StateService;
+import io.lumeo.service.config.LocalConfigAndStateService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,23 +43,23 @@ record ConfigurationCommands(CliSession session) {
           Column.text("ERROR", ConfigError::message));
 
   @Command(name = "check", description = "Validate the configuration and list all errors.")
-  void check(@Mixin ConfigurationOptions options) throws IOException {
+  void check(@Mixin CliConfigurationOptions options) throws IOException {
     var printer = session.printer(options);
     var checked =
-        new StateService(session.context(options))
+        new LocalConfigAndStateService(session.context(options))
             .check(errors -> printer.list(errors, ERROR_COLUMNS));
     printer.done(checked.message(), checked);
   }
 
   @Command(name = "show", description = "Print the configuration files, with secrets masked.")
-  void show(@Mixin ConfigurationOptions options) throws IOException {
+  void show(@Mixin CliConfigurationOptions options) throws IOException {
     print(options, new ConfigurationService(session.context(options)).show());
   }
 
   /// Wraps plain text for structured output.
   public record TextOutput(String text) {}
 
-  private void print(ConfigurationOptions options, String text) {
+  private void print(CliConfigurationOptions options, String text) {
     session
         .printer(options)
         .document(
@@ -78,11 +78,11 @@ record ConfigurationCommands(CliSession session) {
         "A running agent reloads them. If they are invalid, the previous version stays active."
       })
   int apply(@Mixin ConfigEditOptions options) throws IOException {
-    var state = new StateService(session.context(options));
+    var state = new LocalConfigAndStateService(session.context(options));
     return report(options, state.apply(options.reason), "apply %s".formatted(state.path()));
   }
 
-  private int report(ConfigurationOptions options, Optional<Version> active, String action) {
+  private int report(CliConfigurationOptions options, Optional<Version> active, String action) {
     var printer = session.printer(options);
     if (active.isEmpty()) {
       return printer.dryRun(action);
@@ -92,7 +92,7 @@ record ConfigurationCommands(CliSession session) {
   }
 
   @Command(name = "history", description = "List the applied versions.")
-  void history(@Mixin ConfigurationOptions options) throws StorageSystemException, IOException {
+  void history(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
     session
         .printer(options)
         .list(new ConfigurationService(session.context(options)).versions(), VERSIONS);
@@ -105,7 +105,7 @@ record ConfigurationCommands(CliSession session) {
         "FROM defaults to the latest version, and TO to the current files."
       })
   void diff(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(arity = "0..1", paramLabel = "FROM", description = "A version.")
           @Nullable Integer from,
       @Parameters(arity = "0..1", paramLabel = "TO", description = "A later version.")
@@ -145,7 +145,7 @@ record ConfigurationCommands(CliSession session) {
       })
   void convert(@Parameters(paramLabel = "FILE", description = "JSON or YAML.") Path file)
       throws IOException {
-    var source = new ConfigFileText(String.valueOf(file.getFileName()), Files.readString(file));
+    var source = new ConfigSourceFile(String.valueOf(file.getFileName()), Files.readString(file));
     var imported = AutoscalerConfigImporter.convert(source);
     session.console().print(ResultPrinter.sanitize(imported.yaml()));
     if (!imported.errors().isEmpty()) {

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.migration.MigrationStatus;
-import io.lumeo.agent.migration.MovedVolume;
+import io.lumeo.agent.migration.MigrationResult;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -103,7 +103,7 @@ record MigrationCommands(CliSession session) {
   }
 
   @Command(name = "list", description = "List migrations and their progress.")
-  int list(@Mixin ConfigurationOptions options) throws IOException {
+  int list(@Mixin CliConfigurationOptions options) throws IOException {
     var all = MigrationService.of(session.context(options), "", "").list();
     session.printer(options).list(all.rows(), COLUMNS);
     return (all.failures().isEmpty() ? ExitCode.OK : ExitCode.of(all.failures().getLast())).code();
@@ -179,7 +179,7 @@ record MigrationCommands(CliSession session) {
         context, MigrationService.of(context, volume.system(), options.reason));
   }
 
-  private void print(ConfigEditOptions options, StorageAddress address, MovedVolume moved) {
+  private void print(ConfigEditOptions options, StorageAddress address, MigrationResult moved) {
     var printer = session.printer(options);
     printer.document(
         moved,
@@ -198,7 +198,7 @@ record MigrationCommands(CliSession session) {
         });
   }
 
-  private static List<String> deletion(ConfigEditOptions options, MovedVolume moved) {
+  private static List<String> deletion(ConfigEditOptions options, MigrationResult moved) {
     var steps = new ArrayList<String>();
     if (moved.old() != null) {
       if (moved.oldSnapshot() != null) {

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
@@ -38,11 +38,11 @@ record PolicyCommands(CliSession session) {
           Column.text("RESULT", PolicySummary::lastResult),
           Column.text("COPIED UP TO", PolicySummary::copied));
 
-  private static final List<Column<NextRun>> NEXT =
+  private static final List<Column<UpcomingPolicyRun>> NEXT =
       List.of(
-          Column.text("POLICY", NextRun::policy),
-          Column.text("DUE", NextRun::due),
-          Column.text("LOCAL TIME", NextRun::local));
+          Column.text("POLICY", UpcomingPolicyRun::policy),
+          Column.text("DUE", UpcomingPolicyRun::due),
+          Column.text("LOCAL TIME", UpcomingPolicyRun::local));
 
   @Command(
       name = "add",
@@ -122,13 +122,13 @@ record PolicyCommands(CliSession session) {
   }
 
   @Command(name = "list", description = "List policies, with their next run and last result.")
-  void list(@Mixin ConfigurationOptions options) throws StorageSystemException, IOException {
+  void list(@Mixin CliConfigurationOptions options) throws StorageSystemException, IOException {
     session.printer(options).list(policies(options).list(), COLUMNS);
   }
 
   @Command(name = "show", description = "Show a policy's settings.")
   void show(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageSystemException, IOException {
     session.printer(options).show(policies(options).details(id));
@@ -136,7 +136,7 @@ record PolicyCommands(CliSession session) {
 
   @Command(name = "next", description = "List upcoming policy runs.")
   void next(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
           @Nullable String id,
       @Option(
@@ -156,7 +156,7 @@ record PolicyCommands(CliSession session) {
         "This runs its hooks, takes its snapshots and applies its retention."
       })
   int run(
-      @Mixin ManualRunOptions options,
+      @Mixin ManualJobOptions options,
       @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageSystemException, IOException, InterruptedException {
     var run = new PolicyRunService(session.context(options)).run(id);
@@ -174,7 +174,7 @@ record PolicyCommands(CliSession session) {
   /// @param version the active configuration version
   public record PolicyEditResult(String policy, int version) {}
 
-  private PolicyService policies(ConfigurationOptions options) {
+  private PolicyService policies(CliConfigurationOptions options) {
     return new PolicyService(session.context(options));
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.service.monitoring.ReportService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -28,8 +28,8 @@ final class ReportCommand implements Callable<Integer> {
       description = "Configured report, or SYSTEM: for one system (default: a full report).")
   private @Nullable String name;
 
-  // Not ConfigurationOptions: a report has its own formats.
-  @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
+  // Not CliConfigurationOptions: a report has its own formats.
+  @Option(names = "--config", paramLabel = "FILE", description = CliConfigurationOptions.FILE)
   private @Nullable Path file;
 
   @Option(names = "--dir", paramLabel = "DIR", description = PoolLocationOptions.DIRECTORY)
@@ -62,7 +62,7 @@ final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var selector = SystemSelector.of(directory, file).withHost(null, sudo);
+    var selector = StorageSystemSelector.of(directory, file).withHost(null, sudo);
     write(
         new ReportService(session.context(selector, new OutputOption(), false, false))
             .create(name, period, html));

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;
@@ -35,7 +35,7 @@ record RetentionCommands(CliSession session) {
             + " nothing for a day after a clock change."
       })
   int explain(
-      @Mixin HostOptions options,
+      @Mixin CliHostOptions options,
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
           @Nullable String id)
       throws StorageSystemException, IOException {

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.service.local.DaemonService;
+import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.service.local.DaemonRunnerService;
 import io.lumeo.service.local.HostConnector;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class RootHelperCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var listening = "listening at %s for %s%n".formatted(socket, String.join(", ", users));
-    new DaemonService(session.context(new ConfigurationOptions()))
+    new DaemonRunnerService(session.context(new CliConfigurationOptions()))
         .runHelper(socket, users, () -> session.console().print(listening));
     return 0;
   }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;
-import io.lumeo.service.backup.CopyReport;
+import io.lumeo.service.backup.SnapshotCopyReport;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.util.List;
@@ -56,7 +56,7 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
     return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));
   }
 
-  private List<String> restoreHints(CopyReport.CopyLocation copy) {
+  private List<String> restoreHints(SnapshotCopyReport.CopyLocation copy) {
     var address = copy.address().toString();
     var back = command("as a snapshot on the source", "copy", address, copy.sourcePool());
     if (copy.inBucket()) {

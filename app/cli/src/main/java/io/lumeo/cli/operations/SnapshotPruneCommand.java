@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 final class SnapshotPruneCommand implements Callable<Integer> {
   private final CliSession session;
 
-  @Mixin private ManualRunOptions options = new ManualRunOptions();
+  @Mixin private ManualJobOptions options = new ManualJobOptions();
 
   @Parameters(
       arity = "0..1",

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.service.config.StateService;
+import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.service.config.LocalConfigAndStateService;
 import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -27,10 +27,10 @@ record StateBackupCommands(CliSession session) {
       name = "backup",
       description = "Back up the state to a new file, without stopping the server.")
   void backup(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Parameters(paramLabel = "FILE", description = "Archive to create.") Path file)
       throws IOException {
-    var backup = new StateService(session.context(options)).backUp(file);
+    var backup = new LocalConfigAndStateService(session.context(options)).backUp(file);
     session
         .printer(options)
         .done(
@@ -46,7 +46,7 @@ record StateBackupCommands(CliSession session) {
         "Stop the agent and the server first. The current files are renamed, not deleted."
       })
   void restore(
-      @Mixin ConfigurationOptions options,
+      @Mixin CliConfigurationOptions options,
       @Option(
               names = "--keep-configuration",
               description =
@@ -56,7 +56,7 @@ record StateBackupCommands(CliSession session) {
       @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
       @Parameters(paramLabel = "FILE", description = "The archive.") Path file)
       throws IOException {
-    var done = new StateService(session.context(options, yes)).restore(file, keep);
+    var done = new LocalConfigAndStateService(session.context(options, yes)).restore(file, keep);
     var aside =
         done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
     session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);

@@ -2,12 +2,12 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.service.local.PoolPaths;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.tuning.BenchmarkLimits;
-import io.lumeo.tuning.ScratchLocation;
+import io.lumeo.tuning.BenchmarkScratchLocation;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of `lumeo tune`: where and how much to measure.
-final class TuneOptions extends HostOptions {
+final class TuneOptions extends CliHostOptions {
   @Option(names = "--state", paramLabel = "DIR", description = StorageSystemOptions.STATE)
   @Nullable Path state;
 
@@ -64,13 +64,13 @@ final class TuneOptions extends HostOptions {
       description = "Use the space without asking.")
   boolean yes;
 
-  ScratchLocation place() throws StorageException {
+  BenchmarkScratchLocation place() throws StorageException {
     if ((group == null) == (devices == null)) {
       throw new StorageException.InvalidArgument("specify either --group or --device");
     }
     return devices == null
-        ? new ScratchLocation.ExistingGroup(String.valueOf(group))
-        : new ScratchLocation.EmptyDevices(devices, Optional.ofNullable(fast));
+        ? new BenchmarkScratchLocation.ExistingGroup(String.valueOf(group))
+        : new BenchmarkScratchLocation.EmptyDevices(devices, Optional.ofNullable(fast));
   }
 
   BenchmarkLimits effort() throws StorageException {
@@ -83,7 +83,7 @@ final class TuneOptions extends HostOptions {
   }
 
   @Override
-  public SystemSelector selector() {
+  public StorageSystemSelector selector() {
     return super.selector().withFiles(state, PoolPaths.NONE);
   }
 }

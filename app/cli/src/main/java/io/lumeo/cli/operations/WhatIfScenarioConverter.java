@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionCalendarPeriod;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -11,9 +11,9 @@ import picocli.CommandLine.TypeConversionException;
 
 /// A what-if scenario as typed: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
 final class WhatIfScenarioConverter implements ITypeConverter<WhatIfScenario> {
-  private static final Map<String, RetentionPeriod> BUCKETS =
-      Arrays.stream(RetentionPeriod.values())
-          .collect(Collectors.toMap(RetentionPeriod::configKey, bucket -> bucket));
+  private static final Map<String, RetentionCalendarPeriod> BUCKETS =
+      Arrays.stream(RetentionCalendarPeriod.values())
+          .collect(Collectors.toMap(RetentionCalendarPeriod::configKey, bucket -> bucket));
 
   @Override
   public WhatIfScenario convert(String text) {

@@ -1,6 +1,6 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.storage.naming.StorageAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +17,6 @@ final class MountSourceOptions {
           "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster.")
   StorageAddress address = new StorageAddress("", "");
 
-  @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
+  @Option(names = "--config", paramLabel = "FILE", description = CliConfigurationOptions.FILE)
   @Nullable Path configuration;
 }

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.local.PoolLocation;
-import io.lumeo.thin.repair.MetadataCheckReport;
+import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -46,7 +46,7 @@ final class PoolCheckCommand implements Callable<Integer> {
     return (report.isClean() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(MetadataCheckReport report, PoolLocation location) {
+  private static String verdict(PoolMetadataCheckReport report, PoolLocation location) {
     if (!report.problems().isEmpty()) {
       var pool =
           location.isDirectory()

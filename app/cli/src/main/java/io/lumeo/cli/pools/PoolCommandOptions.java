@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.EnvironmentVariables;
-import io.lumeo.service.pool.PoolFileService;
+import io.lumeo.service.pool.OfflinePoolService;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,9 +18,9 @@ class PoolCommandOptions extends PoolLocationOptions {
     super(variables);
   }
 
-  PoolFileService service(CliSession session, boolean isDryRun, boolean isConfirmed)
+  OfflinePoolService service(CliSession session, boolean isDryRun, boolean isConfirmed)
       throws IOException {
-    return new PoolFileService(
+    return new OfflinePoolService(
         session.context(selector(null), output, isDryRun, isConfirmed), pool());
   }
 

@@ -1,11 +1,11 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.service.pool.PoolFileService;
+import io.lumeo.service.pool.OfflinePoolService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -36,7 +36,7 @@ final class PoolDumpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     where.setMetadata(file);
-    var files = new PoolFileService(session.context(new ConfigurationOptions()), where.pool());
+    var files = new OfflinePoolService(session.context(new CliConfigurationOptions()), where.pool());
     var console = session.console();
     try (var bar = new ProgressBar(console.err(), TerminalDetector.isOnlyStderrATerminal())) {
       files.dump(console.bytes(), bar);

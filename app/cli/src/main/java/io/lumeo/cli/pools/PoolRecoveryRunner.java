@@ -4,10 +4,10 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
-import io.lumeo.service.pool.PoolFileService;
-import io.lumeo.thin.repair.MetadataRecoveryReport;
-import io.lumeo.thin.repair.MetadataRecoveryReport.DataLoss;
-import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
+import io.lumeo.service.pool.OfflinePoolService;
+import io.lumeo.thin.repair.PoolMetadataRecoveryReport;
+import io.lumeo.thin.repair.PoolMetadataRecoveryReport.DataLoss;
+import io.lumeo.thin.repair.PoolMetadataRecoveryReport.RootCandidate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +44,7 @@ final class PoolRecoveryRunner {
   }
 
   /// The structured output.
-  public record Result(boolean dryRun, MetadataRecoveryReport report) {}
+  public record Result(boolean dryRun, PoolMetadataRecoveryReport report) {}
 
   /// Returns the exit code.
   int repair(long root, long dataBlockBytes) throws IOException {
@@ -61,23 +61,23 @@ final class PoolRecoveryRunner {
     return print("restore", service().restore(dump, target()));
   }
 
-  private PoolFileService service() throws IOException {
+  private OfflinePoolService service() throws IOException {
     return options.service(session, options.dryRun, options.yes);
   }
 
-  private PoolFileService.RebuildTarget target() {
-    return new PoolFileService.RebuildTarget(
+  private OfflinePoolService.RebuildTarget target() {
+    return new OfflinePoolService.RebuildTarget(
         options.into,
         options.metadataSize == null ? 0 : options.metadataSize.bytes(),
         options.output.isHumanReadable() ? this::show : _ -> {});
   }
 
-  private int print(String verb, MetadataRecoveryReport report) {
+  private int print(String verb, PoolMetadataRecoveryReport report) {
     var result = new Result(options.dryRun, report);
     var content =
         "%d devices, %d data blocks in use, %s"
             .formatted(
-                report.deviceCount(), report.dataBlocksUsed(), PoolFileService.losses(report));
+                report.deviceCount(), report.dataBlocksUsed(), OfflinePoolService.losses(report));
     if (options.dryRun) {
       printer.done("would %s the metadata: %s".formatted(verb, content), result);
       return ExitCode.WOULD_CHANGE.code();
@@ -87,7 +87,7 @@ final class PoolRecoveryRunner {
     return ExitCode.OK.code();
   }
 
-  private void show(MetadataRecoveryReport report) {
+  private void show(PoolMetadataRecoveryReport report) {
     if (!report.candidates().isEmpty()) {
       printer.line(
           report.candidates().getFirst().noted()
@@ -102,7 +102,7 @@ final class PoolRecoveryRunner {
           "only %d of %d candidates are shown"
               .formatted(report.candidates().size(), report.candidateCount()));
     }
-    if (PoolFileService.isRootUncertain(report)) {
+    if (OfflinePoolService.isRootUncertain(report)) {
       printer.line(
           "after a discard the most recent root may have fewer mappings than older roots;"
               + " check every volume before you write to the pool");

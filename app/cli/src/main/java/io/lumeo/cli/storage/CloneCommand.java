@@ -1,6 +1,6 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.TagOptions;
 import io.lumeo.service.volume.CloneSpec;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 final class CloneCommand implements Callable<Integer> {
   private final CliSession session;
 
-  @Mixin private ChangeOptions options = new ChangeOptions();
+  @Mixin private CliChangeOptions options = new CliChangeOptions();
 
   @Parameters(
       index = "0",

@@ -1,6 +1,6 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.PlanFormatter;
@@ -70,7 +70,7 @@ final class PlanCommands {
         "A plan that has changed nothing yet is discarded instead."
       })
   int finish(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageSystemException, IOException {
     return end(options, id, false);
@@ -89,7 +89,7 @@ final class PlanCommands {
     return end(options, id, true);
   }
 
-  private int end(ChangeOptions options, String id, boolean undo)
+  private int end(CliChangeOptions options, String id, boolean undo)
       throws StorageSystemException, IOException {
     return session.print(
         options, new PlanRecoveryService(session.context(options)).recover("", id, undo));

@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.cli.StorageSystemOptions;
@@ -79,7 +79,7 @@ final class PoolCommands {
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
     var inventory = new InventoryService(session.context(options));
-    session.printer(options).show(inventory.pool(StorageCommands.orDefault(address)));
+    session.printer(options).show(inventory.pool(StorageCommandRegistry.orDefault(address)));
   }
 
   @Command(
@@ -87,7 +87,7 @@ final class PoolCommands {
       preprocessor = SizeOptions.class,
       description = "Extend the data or metadata of a thin pool, online.")
   int extend(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address,
       @Option(
@@ -106,7 +106,7 @@ final class PoolCommands {
           "nothing to extend; give --data or --metadata, for example --data +10G");
     }
     var pools = new PoolService(session.context(options));
-    return session.print(options, pools.extend(StorageCommands.orDefault(address), data, metadata));
+    return session.print(options, pools.extend(StorageCommandRegistry.orDefault(address), data, metadata));
   }
 
   /// `--data` and `--metadata` name the files of a pool in every command. Followed by a size, they
@@ -142,7 +142,7 @@ final class PoolCommands {
         "--read-only takes effect the next time the pool is opened."
       })
   int set(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable StorageAddress address,
       @Mixin PoolSettingOptions settings,
@@ -163,7 +163,7 @@ final class PoolCommands {
           "nothing to set; see 'lumeo pool set --help' for the settings");
     }
     var pools = new PoolService(session.context(options));
-    var pool = StorageCommands.orDefault(address);
+    var pool = StorageCommandRegistry.orDefault(address);
     return session.print(
         options,
         threshold == null

@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ResultPrinter.Column;
@@ -52,7 +52,7 @@ final class SnapshotCommands {
             + " --store is full."
       })
   int create(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(
               paramLabel = "VOLUME@NAME",
               arity = "1..*",
@@ -133,7 +133,7 @@ final class SnapshotCommands {
       description = "Show the details of a snapshot, including its exclusive space.")
   void show(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
           StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.snapshot(address));
@@ -147,7 +147,7 @@ final class SnapshotCommands {
       })
   void changes(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
           StorageAddress address,
       @Option(
               names = "--since",
@@ -175,8 +175,8 @@ final class SnapshotCommands {
 
   @Command(name = "rename", description = "Rename a snapshot.")
   int rename(
-      @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT)
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
           StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "New snapshot name.") String newName)
       throws StorageSystemException, IOException {

@@ -1,7 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.ExitCode;
@@ -43,7 +43,7 @@ final class TrashCommands {
 
   @Command(name = "restore", description = "Restore a volume or snapshot under its original name.")
   int restore(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "NAME", description = NAME) StorageAddress address)
       throws StorageSystemException, IOException {
     return session.print(options, new TrashService(session.context(options)).restore(address));
@@ -64,7 +64,7 @@ final class TrashCommands {
       throw new StorageException.InvalidArgument("specify either a name or --all");
     }
     var trash = new TrashService(session.context(options));
-    var named = StorageCommands.orDefault(address);
+    var named = StorageCommandRegistry.orDefault(address);
     var report = all ? trash.purgeAll(named.system()) : trash.purge(named, true);
     if (report.results().isEmpty()) {
       session.printer(options).done("nothing to do: the trash is empty", List.of());

@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliChangeOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.StorageSystemOptions;
@@ -44,7 +44,7 @@ final class VolumeCommands {
         "A name has up to 127 letters, digits and + _ . -, and cannot start with a hyphen."
       })
   int create(
-      @Mixin ChangeOptions options,
+      @Mixin CliChangeOptions options,
       @Parameters(
               paramLabel = "NAME",
               description = "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
@@ -144,7 +144,7 @@ final class VolumeCommands {
       description = "Show the details of a volume, including its exclusive space.")
   void show(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options).show(VolumeLookup.bySyntax(address));
@@ -158,7 +158,7 @@ final class VolumeCommands {
       })
   void explain(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
       throws StorageSystemException, IOException {
     var explanation =
@@ -173,7 +173,7 @@ final class VolumeCommands {
       description = "Print a volume's address, with QEMU and libvirt settings.")
   void export(
       @Mixin StorageSystemOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
       throws StorageSystemException, IOException {
     var export = new InventoryService(session.context(options)).export(address);
@@ -183,8 +183,8 @@ final class VolumeCommands {
 
   @Command(name = "set", description = "Change the tags or quota of a volume or snapshot.")
   int set(
-      @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
       @Mixin TagChange tags,
       @Option(
@@ -228,8 +228,8 @@ final class VolumeCommands {
 
   @Command(name = "rename", description = "Rename a volume.")
   int rename(
-      @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
       @Parameters(paramLabel = "NEW", description = "New volume name, in the same pool.")
           String newName)
@@ -246,7 +246,7 @@ final class VolumeCommands {
       })
   int resize(
       @Mixin DestructiveChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address,
       @Parameters(
               arity = "0..1",
@@ -280,7 +280,7 @@ final class VolumeCommands {
       })
   int delete(
       @Mixin DeleteOptions options,
-      @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommands.VOLUME)
+      @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommandRegistry.VOLUME)
           List<StorageAddress> addresses)
       throws StorageSystemException, IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());
@@ -288,14 +288,14 @@ final class VolumeCommands {
 
   @Command(name = "trim", description = "Return a volume's unused or zeroed blocks to the pool.")
   int trim(
-      @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME)
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
           StorageAddress address)
       throws StorageSystemException, IOException {
     return session.print(options, volumes(options).trim(VolumeLookup.any(address)));
   }
 
-  private VolumeService volumes(ChangeOptions options) {
+  private VolumeService volumes(CliChangeOptions options) {
     return new VolumeService(session.context(options));
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -443,7 +443,7 @@ class LvmCommandsTest {
           throws HostCommandException, InterruptedException {
         var result = host.run(command);
         if (command.arguments().contains("fullreport") && left.getAndDecrement() > 0) {
-          host.run(HostCommand.of(LvmCommand.of("lvchange", "--addtag", "agent", "vg/logs")));
+          host.run(HostCommand.of(LvmCommandBuilder.of("lvchange", "--addtag", "agent", "vg/logs")));
         }
         return result;
       }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
@@ -48,7 +48,7 @@ class AuditCommandsTest {
     try (var database = StateDatabase.open(directory.resolve("state/state.db"));
         var log =
             AuditLog.open(
-                new AuditLocation(record, Optional.empty(), 1 << 20),
+                new AuditLogLocation(record, Optional.empty(), 1 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class ClusterAdminDirectoryTest {
 
     lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(directory, cluster));
 
-    assertThat(PoolDirectories.containsPool(cluster)).isFalse();
+    assertThat(PoolDirectoryLocator.containsPool(cluster)).isFalse();
     assertThat(lumeo.ok("snapshot list %s:".formatted(cluster))).contains("monday");
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
@@ -65,7 +65,7 @@ class ForecastCommandTest {
     try (var database = StateDatabase.open(directory.resolve("state/state.db"));
         var _ =
             AuditLog.open(
-                new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),

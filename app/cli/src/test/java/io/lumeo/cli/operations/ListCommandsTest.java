@@ -7,7 +7,7 @@ import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.alerts.channel.ChannelContext;
+import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.HostResolver;
@@ -232,7 +232,7 @@ class ListCommandsTest {
             Duration.ofHours(4),
             Duration.ZERO);
     var context =
-        new ChannelContext(
+        new NotificationChannelContext(
             _ -> {
               throw new AssertionError();
             },

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
@@ -23,7 +23,7 @@ import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,7 +112,7 @@ class OperationsCommandsTest {
     return "";
   }
 
-  private StateLocation state() throws IOException {
+  private StateDatabaseLocation state() throws IOException {
     return lumeo
         .surroundings()
         .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
@@ -227,7 +227,7 @@ class OperationsCommandsTest {
     try (var agent = StateDatabase.open(state());
         var record =
             AuditLog.open(
-                new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 agent,
                 () -> Instant.parse("2026-03-01T12:00:00Z"),
                 new Random(1),
@@ -513,8 +513,8 @@ class OperationsCommandsTest {
         .containsEntry("copies", List.of("backup vg1/copies: nothing yet"));
     lumeo.ok("config apply");
     try (var database = StateDatabase.open(state())) {
-      var runs = RunHistory.open(database);
-      var task = RecurringTask.copy("homes.on.backup");
+      var runs = JobRunHistory.open(database);
+      var task = RecurringHostJob.copy("homes.on.backup");
       runs.handledUpTo(task, "here", HostFixture.NOW);
       runs.markHandled(task, "here", Instant.EPOCH, List.of());
       assertThat(lumeo.ok("policy show homes")).contains("backup vg1/copies: here nothing yet");

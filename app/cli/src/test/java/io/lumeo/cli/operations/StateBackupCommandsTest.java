@@ -3,14 +3,14 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateDatabaseLocation;
 import io.lumeo.testing.ScriptedCommandRunner;
 import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
@@ -55,7 +55,7 @@ class StateBackupCommandsTest {
     return "";
   }
 
-  private StateLocation state() throws IOException {
+  private StateDatabaseLocation state() throws IOException {
     return lumeo
         .surroundings()
         .stateLocation(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
@@ -65,7 +65,7 @@ class StateBackupCommandsTest {
     try (var database = StateDatabase.open(state());
         var log =
             AuditLog.open(
-                new AuditLocation(
+                new AuditLogLocation(
                     directory.resolve("log/audit.jsonl"),
                     Optional.of(directory.resolve("anchor")),
                     1 << 20),

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.local.SystemLocator;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,8 +32,8 @@ class SystemLocatorIT {
     lumeo.ok("volume create photos 8M --dir " + pool);
   }
 
-  private SystemLocator locator(String... words) {
-    return new SystemLocator(
+  private StorageSystemLocator locator(String... words) {
+    return new StorageSystemLocator(
         lumeo.surroundings(),
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
@@ -50,7 +50,7 @@ class SystemLocatorIT {
     assertThatThrownBy(() -> locator().locate(""))
         .hasMessageContaining("must be selected explicitly");
     var warnings = new ArrayList<String>();
-    assertThat(locator().all(warnings::add)).map(LocatedSystem::prefix).containsExactly("local");
+    assertThat(locator().all(warnings::add)).map(ResolvedStorageSystem::prefix).containsExactly("local");
     assertThat(warnings).hasSize(1);
     assertThat(nameOf("web9")).isEqualTo("ssh-web9");
     assertThat(nameOf("", "--dir", pool.toString())).startsWith("pool-");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.local.SystemLocator;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.StorageSystemLocator;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +30,8 @@ class SystemLocatorTest {
     lumeo.ok("volume create photos 8M --dir " + pool);
   }
 
-  private SystemLocator locator(String... words) {
-    return new SystemLocator(
+  private StorageSystemLocator locator(String... words) {
+    return new StorageSystemLocator(
         lumeo.surroundings(),
         CommandLine.populateCommand(new StorageSystemOptions(), words).selector());
   }
@@ -78,11 +78,11 @@ class SystemLocatorTest {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add))
-        .map(LocatedSystem::prefix)
+        .map(ResolvedStorageSystem::prefix)
         .containsExactly("", "local");
     configure();
     assertThat(locator().all(warnings::add))
-        .map(LocatedSystem::prefix)
+        .map(ResolvedStorageSystem::prefix)
         .containsExactly("", "here", "database");
     assertThat(locator("--host", "db1").all(warnings::add)).hasSize(1);
     assertThat(warnings).isEmpty();

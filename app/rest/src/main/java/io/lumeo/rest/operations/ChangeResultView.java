@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.CallerIdentity;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.storage.plan.PlanView;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public record ChangeResultView(
     UNDONE
   }
 
-  static ChangeResultView of(ChangeReport report, CallerIdentity caller, Instant begunAt) {
+  static ChangeResultView of(ChangeSetResult report, CallerIdentity caller, Instant begunAt) {
     var ended = report.results().getFirst();
     var plan = ended.view();
     // A token restricted to some volumes must not see policies.

@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.http.RequestContext;
-import io.lumeo.service.ProgressScope;
+import io.lumeo.service.CloseableProgressMonitor;
 
 /// Reports progress to the caller, and passes on its cancellation.
-final class HttpProgressAdapter implements ProgressScope {
+final class HttpProgressAdapter implements CloseableProgressMonitor {
   private final RequestContext call;
   private long done;
   private long total;

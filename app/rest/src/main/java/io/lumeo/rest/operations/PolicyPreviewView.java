@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.runs.NextRun;
-import io.lumeo.policies.RetentionCalendar;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
+import io.lumeo.policies.RetentionPreview;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,4 +10,4 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param truncatedAt the time at which the calendar was cut off; null if it is complete
 public record PolicyPreviewView(
-    List<NextRun> next, List<RetentionCalendar.Day> calendar, @Nullable Instant truncatedAt) {}
+    List<UpcomingPolicyRun> next, List<RetentionPreview.Day> calendar, @Nullable Instant truncatedAt) {}

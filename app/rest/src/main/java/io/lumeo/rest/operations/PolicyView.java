@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.agent.runs.PolicyStatus;
 import java.time.Instant;
 import java.util.List;
@@ -25,7 +25,7 @@ public record PolicyView(
     List<String> volumes,
     PolicyStatus.@Nullable LastRun lastRun,
     List<ReplicationView> copies,
-    List<NextRun> next) {
+    List<UpcomingPolicyRun> next) {
 
   /// The replication status from one system to another.
   ///

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.storage.Inventory;
@@ -9,7 +9,7 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeTags;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,7 @@ public record StoragePoolView(
     List<String> tags,
     HealthStatus.State health,
     String healthReason,
-    DisplayStatus status,
+    DisplayedHealthStatus status,
     @Nullable UsageThresholds thresholds,
     @Nullable UsageThresholds metadataThresholds,
     List<StorageCapability> capabilities,
@@ -56,12 +56,12 @@ public record StoragePoolView(
     List<VolumeOption> volumeOptions) {
 
   static List<StoragePoolView> of(
-      Inventory inventory, HealthOverview statuses, RemedyTarget commands) {
+      Inventory inventory, HealthOverview statuses, RemedyCommandTarget commands) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
   }
 
   static StoragePoolView of(
-      Inventory inventory, Pool pool, HealthOverview statuses, RemedyTarget commands) {
+      Inventory inventory, Pool pool, HealthOverview statuses, RemedyCommandTarget commands) {
     var metadata = pool.metadata();
     var volumes = inventory.volumesStoredIn(pool);
     return new StoragePoolView(

@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.agent.runs.VolumeSelection;
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.UsageThresholds;
 import io.lumeo.policies.RetentionCandidate;
@@ -12,7 +12,7 @@ import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -74,7 +74,7 @@ public record VolumeView(
     List<StorageCapability> capabilities,
     HealthStatus.State health,
     String healthReason,
-    DisplayStatus status,
+    DisplayedHealthStatus status,
     @Nullable UsageThresholds thresholds,
     boolean isCreatedByPolicy,
     @Nullable String policy,
@@ -93,7 +93,7 @@ public record VolumeView(
   public static Function<Volume, VolumeView> in(
       Inventory inventory,
       HealthOverview statuses,
-      RemedyTarget commands,
+      RemedyCommandTarget commands,
       Map<String, Count> counts) {
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
@@ -116,7 +116,7 @@ public record VolumeView(
       @Nullable RetentionCandidate facts,
       VolumeNameResolver names,
       HealthOverview statuses,
-      RemedyTarget commands,
+      RemedyCommandTarget commands,
       @Nullable Count counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();

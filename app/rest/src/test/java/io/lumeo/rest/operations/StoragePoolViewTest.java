@@ -7,15 +7,15 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.HostShell;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.testing.SampleDataPool;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StoragePoolViewTest {
   private static final HealthOverview STATUSES = new HealthOverview(List.of(), List.of());
-  private static final RemedyTarget DB1 =
-      new RemedyTarget(List.of("--host", "db1"), HostShell.LOCAL);
+  private static final RemedyCommandTarget DB1 =
+      new RemedyCommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
 
   @Test
   void theCommandInAReasonNamesItsSystem() {

@@ -13,13 +13,13 @@ import java.util.Optional;
 public final class ClientTestAccess {
   private ClientTestAccess() {}
 
-  public static PoolServerClient of(RunningServer server, OwnerToken token) {
+  public static PoolServerClient of(RunningServerInfo server, OwnerToken token) {
     return new PoolServerClient(
         server, token, Duration.ofSeconds(3), TestTimeouts.HANG, TestTimeouts.HANG);
   }
 
   public static StorageSystem remote(PoolServerClient client, PoolStorageSystem here) {
-    return new RemotePoolSystem(
+    return new RemotePoolStorageSystem(
         here.name(), client, pool -> here.inspectionsThrough(pool, client::open));
   }
 
@@ -27,7 +27,7 @@ public final class ClientTestAccess {
     return PoolServerClient.health(address, TestTimeouts.HANG);
   }
 
-  public static Optional<RunningServer> find(Path directory, Duration limit) throws IOException {
-    return RunningServer.find(directory, limit);
+  public static Optional<RunningServerInfo> find(Path directory, Duration limit) throws IOException {
+    return RunningServerInfo.find(directory, limit);
   }
 }

@@ -77,19 +77,19 @@ class RemotePoolSystemTest {
   }
 
   /// Returns a client connected to a scripted server.
-  private RemotePoolSystem client(Script script) throws IOException {
+  private RemotePoolStorageSystem client(Script script) throws IOException {
     return client(script, Duration.ofMinutes(1));
   }
 
-  private RemotePoolSystem client(Script script, Duration limit) throws IOException {
+  private RemotePoolStorageSystem client(Script script, Duration limit) throws IOException {
     return client(script, limit, TestTimeouts.HANG);
   }
 
-  private RemotePoolSystem client(Script script, Duration limit, Duration healthLimit)
+  private RemotePoolStorageSystem client(Script script, Duration limit, Duration healthLimit)
       throws IOException {
     Thread.ofVirtual().start(() -> serve(script));
     var server =
-        new RunningServer(
+        new RunningServerInfo(
             "6f1c",
             ProcessHandle.current().pid(),
             "127.0.0.1",
@@ -103,13 +103,13 @@ class RemotePoolSystemTest {
     var local =
         new PoolStorageSystem(
             "pool",
-            DirectoryPoolSystem.files(directory),
+            DirectoryPoolStorageSystem.files(directory),
             directory,
             InstantSource.system(),
             new Random(1));
     var client =
         new PoolServerClient(server, OwnerToken.readOrCreate(directory), STEP, limit, healthLimit);
-    return new RemotePoolSystem(
+    return new RemotePoolStorageSystem(
         "pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }
 

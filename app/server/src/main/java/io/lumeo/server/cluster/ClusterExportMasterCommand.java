@@ -2,7 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.MasterStateExporter;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -62,7 +62,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
     var saved =
         MasterStateExporter.read(
             NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
-    try (var place = BackupLocation.of(target, environment.environment())) {
+    try (var place = ClusterBackupLocation.of(target, environment.environment())) {
       console.print(place.write(saved).path() + "\n");
     }
     return ExitCode.OK.code();

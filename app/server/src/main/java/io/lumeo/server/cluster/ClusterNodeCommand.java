@@ -51,7 +51,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
     if (System.getenv(SUPERVISED) != null) {
       Thread.ofPlatform().daemon().name("supervisor").start(ClusterNodeCommand::stopAtEndOfInput);
     }
-    try (var log = NodeLog.begin(configuration)) {
+    try (var log = ClusterNodeLog.begin(configuration)) {
       SignalHandlers.on("USR1", log::reopen);
       try (var _ = NodeSupervisor.start(configuration, ClusterNodeCommand::die)) {
         stop.arm();

@@ -3,7 +3,7 @@ package io.lumeo.server.cluster;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.DatanodeRestorer;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -53,7 +53,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var node = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
     DatanodeRestorer.Result result;
-    try (var place = BackupLocation.of(backup, environment.environment());
+    try (var place = ClusterBackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
       result = DatanodeRestorer.run(place.openData(), node, all, bar);
     }

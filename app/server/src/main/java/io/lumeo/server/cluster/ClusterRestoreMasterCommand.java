@@ -2,7 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.MasterBackupInstaller;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -47,7 +47,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     var node = NodeConfiguration.read(file, PeerIdentity.Role.MASTER);
-    try (var place = BackupLocation.of(backup, environment.environment())) {
+    try (var place = ClusterBackupLocation.of(backup, environment.environment())) {
       var saved = place.readMetadata();
       MasterBackupInstaller.run(saved, node);
       console.print(

@@ -4,16 +4,16 @@ import io.lumeo.agent.process.HeapTrimmer;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.DirectoryLock;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.PortChecker;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.server.LumeoServer;
-import io.lumeo.server.ManagementRuntime;
+import io.lumeo.server.ServerAgentRuntime;
 import io.lumeo.server.ServerLogFile;
 import io.lumeo.server.ServerOptions;
 import io.lumeo.service.StopSignal;
@@ -46,8 +46,8 @@ public final class ClusterUpCommand implements Callable<Integer> {
   private static final String LOOPBACK = "127.0.0.1";
   private static final int CONSOLE_PORT = 9000;
   private static final int CONSOLE_PORTS = 100;
-  private static final AdminRequest.ListVolumes LIST =
-      new AdminRequest.ListVolumes(null, 100, false);
+  private static final ClusterAdminRequest.ListVolumes LIST =
+      new ClusterAdminRequest.ListVolumes(null, 100, false);
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final ProcessEnvironment environment;
@@ -113,8 +113,8 @@ public final class ClusterUpCommand implements Callable<Integer> {
       throws IOException {
     var file = cluster.directory().configuration();
     var configuration = new ConfigurationFile(file).read();
-    ManagementRuntime.Factory operations =
-        pool -> Optional.of(ManagementRuntime.open(file, configuration, environment, pool));
+    ServerAgentRuntime.Factory operations =
+        pool -> Optional.of(ServerAgentRuntime.open(file, configuration, environment, pool));
     try (var server =
             LumeoServer.start(cluster.directory().path(), restAddress(cluster), operations);
         var _ = HeapTrimmer.start(LumeoServer.HEAP_CHECK_INTERVAL)) {
@@ -148,7 +148,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
 
   /// The first volume has a replica beside the first gateway, which reads from that one.
   private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
-    try (var admin = AdminClient.open(cluster.directory().credentials())) {
+    try (var admin = ClusterAdminClient.open(cluster.directory().credentials())) {
       if (call(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =
@@ -160,7 +160,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
                 ServerOptions.FIRST_VOLUME_BYTES,
                 options,
                 new TreeSet<>());
-        call(admin, new AdminRequest.Submit(uuid, create));
+        call(admin, new ClusterAdminRequest.Submit(uuid, create));
       }
       return call(admin, LIST).volumes().stream()
           .filter(volume -> !volume.snapshot() && !volume.trashed())
@@ -169,7 +169,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
     }
   }
 
-  private static <R extends Record> R call(AdminClient admin, AdminRequest<R> request)
+  private static <R extends Record> R call(ClusterAdminClient admin, ClusterAdminRequest<R> request)
       throws IOException {
     return admin.call(request, Duration.ofSeconds(15), START_TIMEOUT);
   }

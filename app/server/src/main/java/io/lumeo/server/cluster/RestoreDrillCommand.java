@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.BackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.RestoreDrill;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.server.ServerLogFile;
@@ -69,7 +69,7 @@ public final class RestoreDrillCommand implements Callable<Integer> {
     write(file, "result:  NOT FINISHED\n");
     var directory = scratch != null ? scratch : requireNonNull(file.getParent());
     try (var _ = ServerLogFile.begin(directory);
-        var place = BackupLocation.of(backup, environment.environment());
+        var place = ClusterBackupLocation.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
       var opened = place.openData();
       print("backup:  " + opened.location());

@@ -106,7 +106,7 @@ public final class CommandAllowlist {
     return compiled;
   }
 
-  private static final List<CommandPattern> PATTERNS =
+  private static final List<AllowedCommandPattern> PATTERNS =
       """
       lvm version
       lvm systemid
@@ -208,7 +208,7 @@ public final class CommandAllowlist {
       """
           .lines()
           .flatMap(CommandAllowlist::forDevicesAndPartitions)
-          .map(line -> new CommandPattern(line, TYPES))
+          .map(line -> new AllowedCommandPattern(line, TYPES))
           .toList();
 
   private CommandAllowlist() {}

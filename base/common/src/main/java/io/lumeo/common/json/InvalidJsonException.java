@@ -2,14 +2,14 @@ package io.lumeo.common.json;
 
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.util.List;
 
 /// Thrown when input is not valid JSON or does not match the expected type. The message gives the
 /// location and the reason.
-public final class InvalidJsonException extends IOException implements ProblemSource {
+public final class InvalidJsonException extends IOException implements ProblemDescribingException {
   private static final long serialVersionUID = 1;
 
   private final transient Problem problem;

@@ -65,7 +65,7 @@ public final class JsonRecordMapper {
 
   /// Converts a record to a mutable map of its fields.
   public static Map<String, @Nullable Object> fields(Record item) {
-    var type = RecordMetadata.of(item.getClass());
+    var type = RecordReflectionCache.of(item.getClass());
     var tree = new LinkedHashMap<String, @Nullable Object>();
     type.typeName().ifPresent(name -> tree.put(TYPE, name));
     type.components().forEach((name, component) -> tree.put(name, toTree(component.valueIn(item))));
@@ -110,7 +110,7 @@ public final class JsonRecordMapper {
   /// @throws IllegalArgumentException if a value is of another type, or the record refuses it
   public static <T extends Record> T create(
       Class<T> type, Function<RecordComponent, @Nullable Object> values) {
-    var shape = RecordMetadata.of(type);
+    var shape = RecordReflectionCache.of(type);
     return type.cast(
         shape.construct(
             shape.components().values().stream()
@@ -125,7 +125,7 @@ public final class JsonRecordMapper {
 
   /// A copy of a record with other values for the named components.
   public static <T extends Record> T with(T item, Map<String, Object> changes) {
-    var type = RecordMetadata.of(item.getClass());
+    var type = RecordReflectionCache.of(item.getClass());
     if (!type.components().keySet().containsAll(changes.keySet())) {
       throw new AssertionError(
           "%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
@@ -175,7 +175,7 @@ public final class JsonRecordMapper {
 
   /// The value of [#TYPE] for a record; empty if it implements no sealed interface.
   public static Optional<String> typeName(Class<?> record) {
-    return RecordMetadata.of(record).typeName();
+    return RecordReflectionCache.of(record).typeName();
   }
 
   /// Whether the field may be null in JSON.

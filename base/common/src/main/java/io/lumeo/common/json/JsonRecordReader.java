@@ -1,8 +1,8 @@
 package io.lumeo.common.json;
 
-import io.lumeo.common.json.RecordMetadata.Component;
+import io.lumeo.common.json.RecordReflectionCache.Component;
 import io.lumeo.problem.Remedy;
-import io.lumeo.problem.UnknownValue;
+import io.lumeo.problem.EnumFallback;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -57,7 +57,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
     if (!(tree instanceof Map<?, ?> fields)) {
       throw new InvalidJsonException("expected a JSON object, not " + describeValue(tree));
     }
-    var type = RecordMetadata.of(declared.isSealed() ? subtype(fields, declared) : declared);
+    var type = RecordReflectionCache.of(declared.isSealed() ? subtype(fields, declared) : declared);
     var components = type.componentList();
     var arguments = new @Nullable Object[components.size()];
     int known = 0;
@@ -95,7 +95,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
         "unknown type '%s'; expected one of %s".formatted(name, String.join(", ", known)));
   }
 
-  private static void rejectUnknownFields(Map<?, ?> fields, RecordMetadata type)
+  private static void rejectUnknownFields(Map<?, ?> fields, RecordReflectionCache type)
       throws InvalidJsonException {
     var known = type.components().keySet();
     for (var name : fields.keySet()) {
@@ -233,7 +233,7 @@ public record JsonRecordReader(boolean stored, Class<?> typeArgument) {
   /// The JSON name of the constant that replaces unknown ones, if the enum has one.
   private static Optional<String> unknownValue(Class<?> type) {
     return Stream.of(type.getFields())
-        .filter(field -> field.isAnnotationPresent(UnknownValue.class))
+        .filter(field -> field.isAnnotationPresent(EnumFallback.class))
         .map(field -> field.getName().toLowerCase(Locale.ROOT).replace('_', '-'))
         .findFirst();
   }

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -64,9 +64,9 @@ public final class BlockingClusterClient {
   }
 
   /// Applies a file change exactly once despite retries, and returns its ID.
-  long applyChange(FileChange change) throws IOException {
+  long applyChange(ClusterFileChange change) throws IOException {
     long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-    return callLeader(new FileRequest.ApplyChange(id, change)).id();
+    return callLeader(new ClusterFileRequest.ApplyChange(id, change)).id();
   }
 
   boolean isSelf(String address) {
@@ -75,7 +75,7 @@ public final class BlockingClusterClient {
 
   /// The leader's status; without a leader this master's own, marked as stale.
   ClusterStatus status() throws IOException {
-    return callLeaderOrSelf(AdminRequest.GetStatus::new, ELECTION_TIMEOUT);
+    return callLeaderOrSelf(ClusterAdminRequest.GetStatus::new, ELECTION_TIMEOUT);
   }
 
   /// Returns the leader's response or, without a leader, this master's own, marked as stale. Waits

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -18,7 +18,7 @@ public record ChunkRoutes(BlockingClusterClient calls) {
   /// A page of chunks.
   ///
   /// @param nextAfter the `after` value for the next page; null on the last page
-  record ChunkPage(List<AdminRequest.ChunkInfo> chunks, @Nullable Long nextAfter) {}
+  record ChunkPage(List<ClusterAdminRequest.ChunkInfo> chunks, @Nullable Long nextAfter) {}
 
   /// The result of verifying each current replica of a chunk.
   ///
@@ -63,12 +63,12 @@ public record ChunkRoutes(BlockingClusterClient calls) {
                     "the 'node' parameter is required, for example ?node=datanode-1"));
     int limit = (int) request.number("limit", 1, PAGE_SIZE, PAGE_SIZE);
     long after = request.number("after", 0, Long.MAX_VALUE, 0);
-    var chunks = calls.callLeader(new AdminRequest.ListChunks(node, after, limit)).chunks();
+    var chunks = calls.callLeader(new ClusterAdminRequest.ListChunks(node, after, limit)).chunks();
     return new ChunkPage(chunks, chunks.size() < limit ? null : chunks.getLast().id());
   }
 
   private ChunkRepairResult repair(long id) throws IOException {
-    var chunk = calls.callLeader(new AdminRequest.GetChunk(id));
+    var chunk = calls.callLeader(new ClusterAdminRequest.GetChunk(id));
     if (chunk.generation() == 0) {
       return new ChunkRepairResult(id, false, List.of()); // never written, so no datanode has it
     }

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.problem.ProblemView;
 import java.io.IOException;
 import java.util.List;
@@ -63,7 +63,7 @@ public record ClusterRoutes(BlockingClusterClient calls) {
                 "/api/v1/cluster/health",
                 "Get cluster health; returns 503 if the cluster is unavailable.",
                 _ -> health())
-            .produces(BodyType.one(ClusterHealth.class))
+            .produces(HttpBodyType.one(ClusterHealth.class))
             .permitAll(),
         SnakeCaseJson.route(
                 "GET",
@@ -85,22 +85,22 @@ public record ClusterRoutes(BlockingClusterClient calls) {
             "Ask all datanodes to report their replicas. Missing replicas are then"
                 + " repaired automatically.",
             RecoveryStatus.class,
-            _ -> recovery(statusAfter(new AdminRequest.ScanSpace()))),
+            _ -> recovery(statusAfter(new ClusterAdminRequest.ScanSpace()))),
         SnakeCaseJson.route(
             "POST",
             "/api/v1/rebalance/start",
             "Start moving replicas to even out datanode usage.",
             RecoveryStatus.class,
-            _ -> recovery(statusAfter(new AdminRequest.Rebalance(true)))),
+            _ -> recovery(statusAfter(new ClusterAdminRequest.Rebalance(true)))),
         SnakeCaseJson.route(
             "POST",
             "/api/v1/rebalance/stop",
             "Stop rebalancing; completed moves are kept.",
             RecoveryStatus.class,
-            _ -> recovery(statusAfter(new AdminRequest.Rebalance(false)))));
+            _ -> recovery(statusAfter(new ClusterAdminRequest.Rebalance(false)))));
   }
 
-  private ClusterStatus statusAfter(AdminRequest<?> request) throws IOException {
+  private ClusterStatus statusAfter(ClusterAdminRequest<?> request) throws IOException {
     calls.callLeader(request);
     return calls.status();
   }

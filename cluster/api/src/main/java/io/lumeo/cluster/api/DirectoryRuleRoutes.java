@@ -2,10 +2,10 @@ package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestContext;
@@ -23,7 +23,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
   private static final String CONFIRM =
       "Set to 1 to allow shorter retention of versions or deleted files.";
 
-  /// A [DirectoryRule] in the syntax of the request parameters.
+  /// A [DirectoryStorageRule] in the syntax of the request parameters.
   record DirectoryRuleResponse(
       String prefix,
       String keepVersions,
@@ -32,7 +32,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
       String erasureCoding,
       @Nullable String erasureCodingAfter,
       @Nullable Long erasureCodingMinBytes) {
-    static DirectoryRuleResponse of(DirectoryRule rule) {
+    static DirectoryRuleResponse of(DirectoryStorageRule rule) {
       var erasureCoding = rule.redundancy().erasureCoding();
       return new DirectoryRuleResponse(
           rule.prefix(),
@@ -87,7 +87,7 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
     long replicas = request.number("replicas", 1, 3, -1);
     long minBytes = request.number("erasure_coding_min_bytes", 0, Long.MAX_VALUE, -1);
     var edit =
-        new DirectoryRuleUpdate(
+        new DirectoryStorageRuleUpdate(
             durationParameter(request, "keep_versions"),
             durationParameter(request, "keep_trash"),
             replicas < 0 ? null : (int) replicas,
@@ -95,28 +95,28 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
             request.query("erasure_coding").map(it -> it.replace(' ', '+')).orElse(null),
             durationParameter(request, "erasure_coding_after"),
             minBytes < 0 ? null : minBytes);
-    var old = DirectoryRule.of(prefix, rules());
+    var old = DirectoryStorageRule.of(prefix, rules());
     var rule = edit.applyTo(prefix, old);
     requireConfirmation(request, old, rule);
-    calls.applyChange(new FileChange.SetRule(rule));
+    calls.applyChange(new ClusterFileChange.SetRule(rule));
     return DirectoryRuleResponse.of(rule);
   }
 
   private DirectoryRuleResponse remove(RequestContext request) throws IOException {
     var prefix = prefix(request);
     var rules = rules();
-    var rule = DirectoryRule.inherited(prefix, rules);
-    requireConfirmation(request, DirectoryRule.of(prefix, rules), rule);
-    calls.applyChange(new FileChange.RemoveRule(prefix));
+    var rule = DirectoryStorageRule.inherited(prefix, rules);
+    requireConfirmation(request, DirectoryStorageRule.of(prefix, rules), rule);
+    calls.applyChange(new ClusterFileChange.RemoveRule(prefix));
     return DirectoryRuleResponse.of(rule);
   }
 
-  private List<DirectoryRule> rules() throws IOException {
-    return calls.callLeader(new FileRequest.ListRules()).rules();
+  private List<DirectoryStorageRule> rules() throws IOException {
+    return calls.callLeader(new ClusterFileRequest.ListRules()).rules();
   }
 
   private static void requireConfirmation(
-      RequestContext request, DirectoryRule old, DirectoryRule rule) throws IOException {
+      RequestContext request, DirectoryStorageRule old, DirectoryStorageRule rule) throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
           Code.REFUSED,
@@ -144,10 +144,10 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
       throw new ClusterException(
           Code.INVALID, "'%s' must be a duration such as 0s, 90m, 30d or forever".formatted(name));
     }
-    return text.equals(FOREVER) ? DirectoryRule.FOREVER : UnitFormat.parseDuration(text);
+    return text.equals(FOREVER) ? DirectoryStorageRule.FOREVER : UnitFormat.parseDuration(text);
   }
 
   private static String text(Duration time) {
-    return time.equals(DirectoryRule.FOREVER) ? FOREVER : UnitFormat.format(time);
+    return time.equals(DirectoryStorageRule.FOREVER) ? FOREVER : UnitFormat.format(time);
   }
 }

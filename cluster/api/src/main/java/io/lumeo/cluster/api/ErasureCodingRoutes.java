@@ -1,7 +1,7 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestContext;
@@ -19,7 +19,7 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
   /// @param unavailable files, erasure-coded or not, that currently cannot be read or rebuilt
   /// @param next the `after` value for the next page; 0 on the last page
   record RecoverabilityReport(
-      List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
+      List<ClusterFileHealth> rebuildable, List<ClusterFileHealth> unavailable, long next) {}
 
   public List<ApiRoute> routes() {
     return List.of(
@@ -28,7 +28,7 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
             "/api/v1/erasure-coding",
             "Get erasure coding status, overhead and pending segments.",
             ErasureCodingStatus.class,
-            _ -> calls.callLeader(new FileRequest.GetErasureCodingStatus())),
+            _ -> calls.callLeader(new ClusterFileRequest.GetErasureCodingStatus())),
         SnakeCaseJson.route(
             "POST",
             "/api/v1/erasure-coding/seal",
@@ -40,7 +40,7 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
             "/api/v1/chunks/{id}/ec-repair",
             "Verify an erasure-coded fragment. Damaged blocks are rebuilt from the other"
                 + " fragments.",
-            FileRequest.RepairFragmentReply.class,
+            ClusterFileRequest.RepairFragmentReply.class,
             request ->
                 repair(
                     RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))),
@@ -54,22 +54,22 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
   }
 
   private ErasureCodingStatus seal() throws IOException {
-    calls.callLeader(new FileRequest.SealForEncoding());
-    return calls.callLeader(new FileRequest.GetErasureCodingStatus());
+    calls.callLeader(new ClusterFileRequest.SealForEncoding());
+    return calls.callLeader(new ClusterFileRequest.GetErasureCodingStatus());
   }
 
-  private FileRequest.RepairFragmentReply repair(long pid) throws IOException {
-    return calls.callLeader(new FileRequest.RepairFragment(pid));
+  private ClusterFileRequest.RepairFragmentReply repair(long pid) throws IOException {
+    return calls.callLeader(new ClusterFileRequest.RepairFragment(pid));
   }
 
   private RecoverabilityReport recoverable(long after) throws IOException {
-    var rebuildable = new ArrayList<FileHealth>();
-    var unavailable = new ArrayList<FileHealth>();
+    var rebuildable = new ArrayList<ClusterFileHealth>();
+    var unavailable = new ArrayList<ClusterFileHealth>();
     long next = after;
     do {
-      var page = calls.callLeader(new FileRequest.ListUnhealthyFiles(next));
+      var page = calls.callLeader(new ClusterFileRequest.ListUnhealthyFiles(next));
       for (var file : page.files()) {
-        if (file.state() == FileHealth.State.UNAVAILABLE) {
+        if (file.state() == ClusterFileHealth.State.UNAVAILABLE) {
           unavailable.add(file);
         } else if (!file.missingFragments().isEmpty()) {
           rebuildable.add(file);

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -40,7 +40,7 @@ public final class FileMetadataRoutes {
       long nextAfterVersion,
       boolean stale) {}
 
-  /// A [FileVersion] with its [FileHealth].
+  /// A [FileVersion] with its [ClusterFileHealth].
   ///
   /// @param health null if stale, since only the leader knows it
   /// @param stale whether the result may be outdated because there is no quorum
@@ -53,7 +53,7 @@ public final class FileMetadataRoutes {
       Map<String, String> metadata,
       boolean deleteMarker,
       boolean latest,
-      @Nullable FileHealth health,
+      @Nullable ClusterFileHealth health,
       boolean stale) {}
 
   private final BlockingClusterClient calls;
@@ -104,14 +104,14 @@ public final class FileMetadataRoutes {
             "GET",
             "/api/v1/stats/files",
             "Get file statistics.",
-            FileTotals.class,
-            _ -> calls.callLeader(new FileRequest.GetTotals())));
+            ClusterFileStats.class,
+            _ -> calls.callLeader(new ClusterFileRequest.GetTotals())));
     routes.add(
         SnakeCaseJson.route(
             "POST",
             "/api/v1/gc/run",
             "Run garbage collection. Gateways then reclaim the space of deleted files.",
-            FileTotals.class,
+            ClusterFileStats.class,
             _ -> collectGarbage()));
     return routes;
   }
@@ -119,20 +119,20 @@ public final class FileMetadataRoutes {
   private FileListPage list(RequestContext request) throws IOException {
     var scopeName = request.query("scope").orElse("current");
     var scope =
-        Stream.of(FileQuery.Scope.values())
+        Stream.of(FileListingQuery.Scope.values())
             .filter(each -> JsonRecordMapper.enumName(each).equals(scopeName))
             .findAny()
             .orElseThrow(() ->
                 new ClusterException(Code.INVALID, "'scope' must be current, versions or trash"));
     var query =
-        new FileQuery(
+        new FileListingQuery(
             scope,
             request.query("prefix").orElse(""),
             request.query("delimiter").orElse(""),
             request.query("after").orElse(""),
             request.number("after_version", 0, Long.MAX_VALUE, 0),
-            (int) request.number("limit", 1, FileQuery.MAX_LIMIT, FileQuery.MAX_LIMIT));
-    var page = calls.callLeaderOrSelf(stale -> new FileRequest.ListFiles(query, stale));
+            (int) request.number("limit", 1, FileListingQuery.MAX_LIMIT, FileListingQuery.MAX_LIMIT));
+    var page = calls.callLeaderOrSelf(stale -> new ClusterFileRequest.ListFiles(query, stale));
     var next = page.next();
     return next == null
         ? new FileListPage(page.files(), page.directories(), null, 0, page.stale())
@@ -142,7 +142,7 @@ public final class FileMetadataRoutes {
 
   private FileDescription describe(RequestContext request) throws IOException {
     long id = FileTransferRoutes.id(request);
-    var found = calls.callLeaderOrSelf(stale -> new FileRequest.GetVersion(id, stale));
+    var found = calls.callLeaderOrSelf(stale -> new ClusterFileRequest.GetVersion(id, stale));
     var file = found.version();
     if (file == null) {
       throw found.stale()
@@ -162,7 +162,7 @@ public final class FileMetadataRoutes {
         file.metadata(),
         file.deleteMarker(),
         file.latest(),
-        found.stale() ? null : calls.callLeader(new FileRequest.GetHealth(id)),
+        found.stale() ? null : calls.callLeader(new ClusterFileRequest.GetHealth(id)),
         found.stale());
   }
 
@@ -171,7 +171,7 @@ public final class FileMetadataRoutes {
   }
 
   private FileVersion version(long id) throws IOException {
-    var found = calls.callLeader(new FileRequest.GetVersion(id, false)).version();
+    var found = calls.callLeader(new ClusterFileRequest.GetVersion(id, false)).version();
     if (found == null) {
       throw FileVersion.notFound(id);
     }
@@ -181,10 +181,10 @@ public final class FileMetadataRoutes {
   private FileVersion delete(RequestContext request) throws IOException {
     var file = version(request);
     if (request.number("purge", 0, 1, 0) == 1) {
-      calls.applyChange(new FileChange.Purge(file.id()));
+      calls.applyChange(new ClusterFileChange.Purge(file.id()));
     } else if (file.latest() && !file.deleteMarker()) {
       calls.applyChange(
-          new FileChange.Delete(file.path(), new FilePrecondition.HasEtag(file.etag())));
+          new ClusterFileChange.Delete(file.path(), new FilePrecondition.HasEtag(file.etag())));
     } else {
       throw new ClusterException(
           Code.STALE,
@@ -195,13 +195,13 @@ public final class FileMetadataRoutes {
   }
 
   private FileVersion restore(RequestContext request) throws IOException {
-    return version(calls.applyChange(new FileChange.Restore(version(request).path())));
+    return version(calls.applyChange(new ClusterFileChange.Restore(version(request).path())));
   }
 
   /// The scan makes the datanodes delete the extents of dropped segments.
-  private FileTotals collectGarbage() throws IOException {
-    var totals = calls.callLeader(new FileRequest.Collect());
-    calls.callLeader(new AdminRequest.ScanSpace());
+  private ClusterFileStats collectGarbage() throws IOException {
+    var totals = calls.callLeader(new ClusterFileRequest.Collect());
+    calls.callLeader(new ClusterAdminRequest.ScanSpace());
     return totals;
   }
 

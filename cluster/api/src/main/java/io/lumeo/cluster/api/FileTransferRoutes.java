@@ -12,7 +12,7 @@ import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.RequestContext;
 import io.lumeo.problem.ProblemCode;
@@ -54,8 +54,8 @@ public final class FileTransferRoutes {
                 "/api/v1/files",
                 "Store the request body as a file, atomically.",
                 toAction.apply(FileTransferRoutes::put))
-            .produces(BodyType.one(FileVersion.class))
-            .consumes(BodyType.other(BYTES))
+            .produces(HttpBodyType.one(FileVersion.class))
+            .consumes(HttpBodyType.other(BYTES))
             .withQuery("path", PATH)
             .withQuery("md5", MD5)
             .withQuery("metadata", METADATA)
@@ -66,14 +66,14 @@ public final class FileTransferRoutes {
                 "Download a file version. A single byte range can be requested with the"
                     + " Range header.",
                 toAction.apply(FileTransferRoutes::content))
-            .produces(BodyType.other(BYTES)),
+            .produces(HttpBodyType.other(BYTES)),
         ApiRoute.of(
                 "POST",
                 "/api/v1/uploads",
                 "Start a multipart upload.",
                 toAction.apply((files, it) ->
                     SnakeCaseJson.response(files.beginUpload(path(it), metadata(it)))))
-            .produces(BodyType.one(MultipartUpload.class))
+            .produces(HttpBodyType.one(MultipartUpload.class))
             .withQuery("path", PATH)
             .withQuery("metadata", METADATA),
         ApiRoute.of(
@@ -81,21 +81,21 @@ public final class FileTransferRoutes {
                 "/api/v1/uploads/{id}",
                 "Get a multipart upload and its uploaded parts.",
                 toAction.apply((files, it) -> SnakeCaseJson.response(progress(files, id(it)))))
-            .produces(BodyType.one(UploadProgress.class)),
+            .produces(HttpBodyType.one(UploadProgress.class)),
         ApiRoute.of(
                 "PUT",
                 "/api/v1/uploads/{id}/parts/{number}",
                 "Upload a part, numbered 1 to 10000.",
                 toAction.apply(FileTransferRoutes::putPart))
-            .produces(BodyType.one(MultipartUpload.Part.class))
-            .consumes(BodyType.other(BYTES))
+            .produces(HttpBodyType.one(MultipartUpload.Part.class))
+            .consumes(HttpBodyType.other(BYTES))
             .withQuery("md5", MD5),
         ApiRoute.of(
                 "POST",
                 "/api/v1/uploads/{id}/complete",
                 "Complete a multipart upload.",
                 toAction.apply(FileTransferRoutes::complete))
-            .produces(BodyType.one(FileVersion.class))
+            .produces(HttpBodyType.one(FileVersion.class))
             .withQuery("parts", "The number of parts; all must be uploaded. Required.")
             .withQuery("replace", REPLACE),
         ApiRoute.of(
@@ -103,7 +103,7 @@ public final class FileTransferRoutes {
                 "/api/v1/uploads/{id}",
                 "Abort a multipart upload and delete its parts.",
                 toAction.apply(FileTransferRoutes::abort))
-            .produces(BodyType.one(UploadProgress.class)));
+            .produces(HttpBodyType.one(UploadProgress.class)));
   }
 
   static long id(RequestContext request) throws IOException {

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpProblemException;
@@ -88,7 +88,7 @@ public final class NodeApiServer implements NodeHttpConnection.Server, AutoClose
                 "/api/v1/openapi.json",
                 "Get this OpenAPI description.",
                 _ -> ApiResponse.ok(OpenApiGenerator.generate(all, info)))
-            .produces(BodyType.other("application/json"))
+            .produces(HttpBodyType.other("application/json"))
             .permitAll());
     all.stream()
         .filter(route -> route.role() != null)

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -95,13 +95,13 @@ public record NodeRoutes(BlockingClusterClient calls) {
 
   private NodeResponse setMode(String node, NodeMode mode) throws IOException {
     var _ = datanode(calls.status(), node);
-    calls.callLeader(new AdminRequest.SetMode(node, mode));
+    calls.callLeader(new ClusterAdminRequest.SetMode(node, mode));
     return NodeResponse.find(calls.status(), node);
   }
 
   /// Ending maintenance must not cancel a decommission.
   private NodeResponse endMode(String node, NodeMode mode) throws IOException {
-    var now = datanode(calls.callLeader(new AdminRequest.GetStatus(false)), node);
+    var now = datanode(calls.callLeader(new ClusterAdminRequest.GetStatus(false)), node);
     return now.mode() == mode
         ? setMode(node, NodeMode.IN_SERVICE)
         : NodeResponse.find(calls.status(), node);
@@ -121,7 +121,7 @@ public record NodeRoutes(BlockingClusterClient calls) {
   }
 
   private NodeResponse remove(String node) throws IOException {
-    var known = NodeResponse.find(calls.callLeader(new AdminRequest.GetStatus(false)), node);
+    var known = NodeResponse.find(calls.callLeader(new ClusterAdminRequest.GetStatus(false)), node);
     if (calls.isSelf(known.address())) {
       throw new ClusterException(
           Code.REFUSED,
@@ -130,9 +130,9 @@ public record NodeRoutes(BlockingClusterClient calls) {
     }
     calls.callLeader(
         known.role() == PeerIdentity.Role.MASTER
-            ? new AdminRequest.RemoveMaster(node)
-            : new AdminRequest.RemoveNode(node));
-    calls.callLeader(new AdminRequest.Revoke(new PeerIdentity(known.role(), node)));
+            ? new ClusterAdminRequest.RemoveMaster(node)
+            : new ClusterAdminRequest.RemoveNode(node));
+    calls.callLeader(new ClusterAdminRequest.Revoke(new PeerIdentity(known.role(), node)));
     return known;
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -36,14 +36,14 @@ final class ProfilingRoutes {
                 "Record a CPU profile of Java code in pprof format.",
                 request ->
                     cpuProfile(Duration.ofSeconds(request.number("seconds", 1, MAX_SECONDS, 30))))
-            .produces(BodyType.other(MEDIA_TYPE))
+            .produces(HttpBodyType.other(MEDIA_TYPE))
             .withQuery("seconds", "Sampling time in seconds, 1 to 300 (default: 30)."),
         ApiRoute.of(
                 "GET",
                 "/debug/pprof/heap",
                 "Get a heap profile in pprof format; triggers a full garbage collection.",
                 _ -> heapProfile())
-            .produces(BodyType.other(MEDIA_TYPE)));
+            .produces(HttpBodyType.other(MEDIA_TYPE)));
   }
 
   private static ApiResponse cpuProfile(Duration duration) throws IOException {

@@ -4,7 +4,7 @@ import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
@@ -34,7 +34,7 @@ public final class SnakeCaseJson {
   static <R extends Record> ApiRoute route(
       String method, String path, String summary, Class<R> type, JsonHandler<R> handler) {
     return ApiRoute.of(method, path, summary, call -> response(handler.handle(call)))
-        .produces(BodyType.one(type));
+        .produces(HttpBodyType.one(type));
   }
 
   /// A response with status 200 and the record on one line.

@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpLimits;
@@ -68,13 +68,13 @@ class NodeApiServerTest {
                             throw new ClusterException(
                                 ClusterException.Code.NOT_FOUND, "it is gone");
                           }))
-              .produces(BodyType.other("text/plain")),
+              .produces(HttpBodyType.other("text/plain")),
           ApiRoute.of(
                   "GET",
                   "/bytes/open",
                   "For all.",
                   _ -> ApiResponse.streaming("text/plain", out -> out.write('x')))
-              .produces(BodyType.other("text/plain"))
+              .produces(HttpBodyType.other("text/plain"))
               .permitAll());
 
   private final List<RequestLog.Entry> logged = new ArrayList<>();
@@ -207,7 +207,7 @@ class NodeApiServerTest {
         };
     var route =
         ApiRoute.of("GET", "/busy", "Asks again.", nested)
-            .produces(BodyType.other("text/plain"))
+            .produces(HttpBodyType.other("text/plain"))
             .permitAll();
     busy.set(new NodeApiServer(NODE, List.of(route), List.of(), _ -> {}));
 

@@ -37,11 +37,11 @@ public final class DataBackupReader {
 
   private final String name;
   private final String location;
-  private final BackupStore.BackupContents contents;
+  private final ClusterBackupStore.BackupContents contents;
   private final Map<String, String> checksums = new HashMap<>();
   private final TreeMap<Long, BackupExtent> extents = new TreeMap<>();
 
-  DataBackupReader(BackupStore store, String name) throws IOException {
+  DataBackupReader(ClusterBackupStore store, String name) throws IOException {
     this.name = name;
     location = store.locationOf(name);
     contents = store.contents(name);
@@ -71,8 +71,8 @@ public final class DataBackupReader {
   /// Reads the masters' state.
   ///
   /// @throws StorageException.Damaged if it is missing or damaged
-  public MetadataBackupImage metadata() throws IOException {
-    return MetadataBackupImage.of(this::bytes, location);
+  public MasterBackupContents metadata() throws IOException {
+    return MasterBackupContents.of(this::bytes, location);
   }
 
   /// Ascending by pid, so a parent comes before its children.
@@ -142,7 +142,7 @@ public final class DataBackupReader {
 
   /// Returns the UUID of the source cluster.
   String cluster() throws IOException {
-    return MetadataBackupImage.describe(this::bytes, location).cluster();
+    return MasterBackupContents.describe(this::bytes, location).cluster();
   }
 
   /// Returns a file's checksum if the file exists and matches it.

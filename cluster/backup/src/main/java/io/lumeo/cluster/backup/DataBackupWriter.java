@@ -3,8 +3,8 @@ package io.lumeo.cluster.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
@@ -37,9 +37,9 @@ final class DataBackupWriter {
 
   private static final Duration RENEW_INTERVAL = Duration.ofSeconds(10);
 
-  private final AdminClient admin;
-  private final BackupStore store;
-  private final BackupStore.PendingBackup pending;
+  private final ClusterAdminClient admin;
+  private final ClusterBackupStore store;
+  private final ClusterBackupStore.PendingBackup pending;
   private final String id;
   private final ProgressMonitor progress;
   private final TreeMap<Long, BackupExtent> extents = new TreeMap<>();
@@ -51,9 +51,9 @@ final class DataBackupWriter {
   private long copiedBytes;
 
   private DataBackupWriter(
-      AdminClient admin,
-      BackupStore store,
-      BackupStore.PendingBackup pending,
+      ClusterAdminClient admin,
+      ClusterBackupStore store,
+      ClusterBackupStore.PendingBackup pending,
       String id,
       ProgressMonitor progress) {
     this.admin = admin;
@@ -64,11 +64,11 @@ final class DataBackupWriter {
   }
 
   /// The masters allow one backup at a time, which also protects the staging area.
-  static BackupSummary create(AdminClient admin, BackupStore store, ProgressMonitor progress)
+  static ClusterBackupSummary create(ClusterAdminClient admin, ClusterBackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
-    try (var _ = (Closeable) () -> admin.call(new AdminRequest.HoldBackup(id, false))) {
-      var saved = MetadataBackupImage.fetch(admin, id, true);
+    try (var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false))) {
+      var saved = MasterBackupContents.fetch(admin, id, true);
       try (var pending = store.begin(progress)) {
         var writer = new DataBackupWriter(admin, store, pending, id, progress);
         writer.saveExtents(saved);
@@ -77,7 +77,7 @@ final class DataBackupWriter {
     }
   }
 
-  private void saveExtents(MetadataBackupImage saved) throws IOException {
+  private void saveExtents(MasterBackupContents saved) throws IOException {
     renew();
     var previous = previous(saved.description().cluster());
     var all = saved.state().writtenExtents();
@@ -91,7 +91,7 @@ final class DataBackupWriter {
   }
 
   private @Nullable DataBackupReader previous(String cluster) throws IOException {
-    for (var name : BackupKind.DATA.listNewestFirst(store)) {
+    for (var name : ClusterBackupKind.DATA.listNewestFirst(store)) {
       try {
         var backup = new DataBackupReader(store, name);
         if (backup.cluster().equals(cluster)) {
@@ -118,9 +118,9 @@ final class DataBackupWriter {
   }
 
   private void renew() throws IOException {
-    admin.call(new AdminRequest.HoldBackup(id, true));
+    admin.call(new ClusterAdminRequest.HoldBackup(id, true));
     renewedNanos = System.nanoTime();
-    datanodes = admin.call(new AdminRequest.GetStatus(false)).datanodes();
+    datanodes = admin.call(new ClusterAdminRequest.GetStatus(false)).datanodes();
   }
 
   /// Verifies the file first, so that damage does not propagate to later backups.
@@ -201,7 +201,7 @@ final class DataBackupWriter {
     checksums.put(extent.file(), sha256);
   }
 
-  private BackupSummary finish(MetadataBackupImage saved) throws IOException {
+  private ClusterBackupSummary finish(MasterBackupContents saved) throws IOException {
     var files = saved.files();
     files.put(
         DataBackupReader.MANIFEST,
@@ -215,9 +215,9 @@ final class DataBackupWriter {
       pending.write(file.getKey(), out -> out.write(file.getValue()));
     }
     var takenAt = saved.description().takenAt();
-    var name = BackupKind.DATA.nextName(store, takenAt);
+    var name = ClusterBackupKind.DATA.nextName(store, takenAt);
     pending.publish(name);
-    return new BackupSummary(
+    return new ClusterBackupSummary(
         store.locationOf(name),
         takenAt,
         saved.state().volumeCount(),

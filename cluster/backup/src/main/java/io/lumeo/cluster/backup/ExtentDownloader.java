@@ -1,7 +1,7 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Downloads a frozen extent from one datanode into a backup file.
 record ExtentDownloader(
-    AdminClient admin, String address, ExtentMetadata extent, KeepAlive keepAlive) {
+    ClusterAdminClient admin, String address, ExtentMetadata extent, KeepAlive keepAlive) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /// Called before each block: on a slow link, one extent can take longer than the masters' backup
@@ -34,7 +34,7 @@ record ExtentDownloader(
   /// Writes only the difference from `parent` if the datanode also holds that.
   ///
   /// @throws ClusterException if the download fails; no file is left behind
-  DownloadResult downloadTo(BackupStore.PendingBackup backup, @Nullable BackupExtent parent)
+  DownloadResult downloadTo(ClusterBackupStore.PendingBackup backup, @Nullable BackupExtent parent)
       throws IOException {
     long pid = extent.pid();
     var mapped =

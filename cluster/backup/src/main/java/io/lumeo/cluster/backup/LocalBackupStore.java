@@ -18,13 +18,13 @@ import java.security.DigestInputStream;
 import java.util.HexFormat;
 import java.util.List;
 
-/// A [BackupStore] in an owner-only local directory. Backups share files through hard links.
-record LocalBackupStore(Path directory) implements BackupStore {
+/// A [ClusterBackupStore] in an owner-only local directory. Backups share files through hard links.
+record LocalBackupStore(Path directory) implements ClusterBackupStore {
   /// The staging directory. Leftovers of an interrupted backup are deleted.
   private static final String STAGING_DIRECTORY = "unfinished";
 
   private static final List<String> SUBDIRECTORIES =
-      List.of(BackupExtent.DIRECTORY, MetadataBackupImage.DIRECTORY);
+      List.of(BackupExtent.DIRECTORY, MasterBackupContents.DIRECTORY);
 
   @Override
   public String location() {
@@ -37,7 +37,7 @@ record LocalBackupStore(Path directory) implements BackupStore {
   }
 
   @Override
-  public List<String> names(BackupKind kind) throws IOException {
+  public List<String> names(ClusterBackupKind kind) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
@@ -48,7 +48,7 @@ record LocalBackupStore(Path directory) implements BackupStore {
 
   @Override
   public void putArchive(String name, byte[] content) throws IOException {
-    BackupDirectories.createPrivate(directory);
+    BackupWorkDirectories.createPrivate(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
       trusted.write(name, content, TrustedDirectory.PRIVATE);
     }
@@ -67,11 +67,11 @@ record LocalBackupStore(Path directory) implements BackupStore {
 
   @Override
   public PendingBackup begin(ProgressMonitor progress) throws IOException {
-    BackupDirectories.createPrivate(directory);
+    BackupWorkDirectories.createPrivate(directory);
     checkOwnership();
     var staging = directory.resolve(STAGING_DIRECTORY);
-    BackupDirectories.delete(staging);
-    BackupDirectories.createPrivate(staging);
+    BackupWorkDirectories.delete(staging);
+    BackupWorkDirectories.createPrivate(staging);
     for (var name : SUBDIRECTORIES) {
       Files.createDirectory(staging.resolve(name));
     }
@@ -80,14 +80,14 @@ record LocalBackupStore(Path directory) implements BackupStore {
 
   /// Renames each backup first, so that a partially deleted one never appears complete.
   @Override
-  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress)
+  public void delete(ClusterBackupKind kind, List<String> names, ProgressMonitor progress)
       throws IOException {
     var expired = directory.resolve("expired_" + kind.prefix());
-    BackupDirectories.delete(expired);
+    BackupWorkDirectories.delete(expired);
     for (var name : names) {
       checkOwnership();
       DurableFiles.rename(directory.resolve(name), expired);
-      BackupDirectories.delete(expired);
+      BackupWorkDirectories.delete(expired);
     }
   }
 
@@ -156,7 +156,7 @@ record LocalBackupStore(Path directory) implements BackupStore {
 
     @Override
     public void close() throws IOException {
-      BackupDirectories.delete(staging);
+      BackupWorkDirectories.delete(staging);
     }
 
     private static void force(Path names) throws IOException {

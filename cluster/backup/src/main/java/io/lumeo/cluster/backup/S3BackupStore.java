@@ -27,9 +27,9 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A [BackupStore] in an S3 bucket. A metadata archive is one object that any tool can download;
+/// A [ClusterBackupStore] in an S3 bucket. A metadata archive is one object that any tool can download;
 /// data backups use [DirectoryBackupRepository].
-final class S3BackupStore implements BackupStore {
+final class S3BackupStore implements ClusterBackupStore {
   private static final int MAX_ARCHIVE_BYTES = 1 << 30;
 
   private interface StoreCall<T> {
@@ -67,7 +67,7 @@ final class S3BackupStore implements BackupStore {
   }
 
   @Override
-  public List<String> names(BackupKind kind) throws IOException {
+  public List<String> names(ClusterBackupKind kind) throws IOException {
     return switch (kind) {
       case METADATA ->
           call(() -> objects.list(kind.prefix())).stream()
@@ -102,7 +102,7 @@ final class S3BackupStore implements BackupStore {
   }
 
   @Override
-  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress)
+  public void delete(ClusterBackupKind kind, List<String> names, ProgressMonitor progress)
       throws IOException {
     switch (kind) {
       case METADATA -> {

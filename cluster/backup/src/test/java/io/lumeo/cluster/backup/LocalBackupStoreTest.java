@@ -17,7 +17,7 @@ class LocalBackupStoreTest {
     try (var store = new LocalBackupStore(directory);
         var draft = store.begin(ProgressMonitor.none())) {
       draft.write("file", out -> out.write(1));
-      assertThat(BackupKind.DATA.listNewestFirst(store)).isEmpty();
+      assertThat(ClusterBackupKind.DATA.listNewestFirst(store)).isEmpty();
     }
     assertThat(directory).isEmptyDirectory();
   }
@@ -33,7 +33,7 @@ class LocalBackupStoreTest {
         draft.link("old", "file");
         draft.publish("new");
       }
-      store.delete(BackupKind.DATA, List.of("old"), ProgressMonitor.none());
+      store.delete(ClusterBackupKind.DATA, List.of("old"), ProgressMonitor.none());
       assertThat(store.contents("new").matchesChecksum("file", Sha256.hex(new byte[] {1})))
           .isTrue();
     }

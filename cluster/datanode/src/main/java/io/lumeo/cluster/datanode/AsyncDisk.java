@@ -149,7 +149,7 @@ final class AsyncDisk {
     if (failure != null) {
       return failedFuture(offlineError());
     } else if (upTo <= flushedChanges) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     } else if (flushing == null) {
       return beginFlush(new CompletableFuture<>());
     } else if (upTo <= flushingChanges) {
@@ -180,7 +180,7 @@ final class AsyncDisk {
     stopping = true;
     completeIfDrained();
     return drained.thenCompose(
-        _ -> isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : AsyncSteps.done());
+        _ -> isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : FutureCombinators.done());
   }
 
   /// Takes the disk offline and fails all pending calls if one hangs. Called on each heartbeat.
@@ -208,7 +208,7 @@ final class AsyncDisk {
     flushing = result;
     flushingChanges = changes;
     loop.onComplete(
-        AsyncSteps.begin(() -> run(this::flushStore)),
+        FutureCombinators.begin(() -> run(this::flushStore)),
         done -> {
           flushedChanges = flushingChanges;
           endFlush();
@@ -251,7 +251,7 @@ final class AsyncDisk {
         loop.runBlocking(() -> invoke(call)).whenComplete((_, _) -> onCallFinished(number, began)),
         ran::complete,
         ran::completeExceptionally);
-    return AsyncSteps.recover(ran, this::onCallFailed)
+    return FutureCombinators.recover(ran, this::onCallFailed)
         .whenComplete((_, _) -> completeIfDrained())
         .thenCompose(value -> isOnline() ? completedFuture(value) : failedFuture(offlineError()));
   }

@@ -40,14 +40,14 @@ final class AsyncRateLimiter {
   /// Completes when the rate permits these and all earlier bytes.
   CompletableFuture<Ack> acquire(long bytes) {
     if (bytesPerSecond <= 0) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     long now = loop.nanos();
     long wait =
         Math.max(nextFreeNanos - now, -BURST_NANOS) + bytes * 1_000_000_000 / bytesPerSecond;
     nextFreeNanos = now + wait;
     if (wait <= 0) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     var granted = new CompletableFuture<Ack>();
     Runnable end =

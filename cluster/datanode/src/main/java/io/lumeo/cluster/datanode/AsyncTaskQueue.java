@@ -21,12 +21,12 @@ final class AsyncTaskQueue {
   }
 
   /// Starts `step` when a slot is free. The step holds the slot until it completes.
-  <T> CompletableFuture<T> submit(AsyncSteps.AsyncSupplier<T> step) {
+  <T> CompletableFuture<T> submit(FutureCombinators.AsyncSupplier<T> step) {
     var result = new CompletableFuture<T>();
     updateWaitTime();
     waiting.add(() ->
         loop.onComplete(
-            AsyncSteps.begin(step),
+            FutureCombinators.begin(step),
             value -> {
               result.complete(value);
               release();

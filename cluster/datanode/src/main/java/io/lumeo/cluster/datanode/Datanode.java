@@ -133,7 +133,7 @@ public final class Datanode implements RpcHandler {
   private final EventLoop loop;
   private final RpcTransport network;
   private final Settings settings;
-  private final DatanodeMarkerStore markers;
+  private final DatanodeRollbackMarkerStore markers;
   private final ReplicaTable table;
   private final ReplicaScrubber scrubber;
   private final ReplicaReadHandler readHandler;
@@ -142,7 +142,7 @@ public final class Datanode implements RpcHandler {
   private final ResyncHandler resyncHandler;
   private final ErasureFragmentHandler fragments;
   private final TierMigrator tierMigrator;
-  private final DatanodeReporter reporter;
+  private final DatanodeHeartbeatSender reporter;
   private final CompletableFuture<Ack> loaded = new CompletableFuture<>();
   private boolean stopped;
   private long readBytes;
@@ -155,7 +155,7 @@ public final class Datanode implements RpcHandler {
       EventLoop loop,
       RpcTransport network,
       Settings settings,
-      DatanodeMarkerStore markers,
+      DatanodeRollbackMarkerStore markers,
       List<Disk> disks) {
     this(loop, network, settings, markers, disks, List.of());
   }
@@ -165,7 +165,7 @@ public final class Datanode implements RpcHandler {
       EventLoop loop,
       RpcTransport network,
       Settings settings,
-      DatanodeMarkerStore markers,
+      DatanodeRollbackMarkerStore markers,
       List<Disk> disks,
       List<DatanodeStatus.DiskStatus> unopened) {
     this.markers = markers;
@@ -195,7 +195,7 @@ public final class Datanode implements RpcHandler {
     fragments = new ErasureFragmentHandler(resyncContext);
     tierMigrator = new TierMigrator(loop, geometry, table, placement, mover, scrubber);
     reporter =
-        new DatanodeReporter(
+        new DatanodeHeartbeatSender(
             loop, network, settings, table, placement, counts, reservations, unopened);
   }
 
@@ -214,12 +214,12 @@ public final class Datanode implements RpcHandler {
   ///
   /// @return fails if a flush does
   public CompletableFuture<Ack> stop() {
-    return AsyncSteps.done()
+    return FutureCombinators.done()
         .thenComposeAsync(
             _ -> {
               stopped = true;
               table.present().forEach(replica -> replica.fence(stoppingError()));
-              return AsyncSteps.mapConcurrently(table.disks(), AsyncDisk::stop);
+              return FutureCombinators.mapConcurrently(table.disks(), AsyncDisk::stop);
             },
             loop)
         .thenApply(_ -> Ack.OK);
@@ -290,7 +290,7 @@ public final class Datanode implements RpcHandler {
   /// Empties the write-ahead log of each online disk and releases freed space.
   public CompletableFuture<DatanodeStatus> checkpoint() {
     var working = table.disks().stream().filter(AsyncDisk::isOnline).toList();
-    return AsyncSteps.mapConcurrently(working, disk -> disk.apply(ExtentStore::checkpoint))
+    return FutureCombinators.mapConcurrently(working, disk -> disk.apply(ExtentStore::checkpoint))
         .thenApply(_ -> status());
   }
 
@@ -373,7 +373,7 @@ public final class Datanode implements RpcHandler {
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null
-              ? AsyncSteps.done()
+              ? FutureCombinators.done()
               : network.call(other, new Ping(null), settings.timings().heartbeat());
     };
   }
@@ -393,7 +393,7 @@ public final class Datanode implements RpcHandler {
     }
     var stored =
         check.marker() <= markers.marker()
-            ? AsyncSteps.done()
+            ? FutureCombinators.done()
             : loop.runBlocking(() -> {
               markers.raise(check.marker());
               return Ack.OK;
@@ -415,7 +415,7 @@ public final class Datanode implements RpcHandler {
   }
 
   private <T> CompletableFuture<T> withMetrics(
-      AsyncSteps.AsyncSupplier<T> request, long read, long written) throws ClusterException {
+      FutureCombinators.AsyncSupplier<T> request, long read, long written) throws ClusterException {
     long began = loop.nanos();
     return request
         .begin()

@@ -118,7 +118,7 @@ final class LocalReplica {
   /// Reads, and retries if the replica moved to another disk meanwhile.
   <T> CompletableFuture<T> read(AsyncDisk.StoreCall<T> call) {
     var from = disk();
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         from.read(call), failure -> from.equals(disk) ? failedFuture(failure) : read(call));
   }
 

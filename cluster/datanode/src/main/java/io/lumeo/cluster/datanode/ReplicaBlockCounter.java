@@ -40,7 +40,7 @@ final class ReplicaBlockCounter {
   CompletableFuture<Ack> refresh() {
     return batches.submit(() -> {
       var due = table.takeUncounted(BATCH_SIZE);
-      return AsyncSteps.mapConcurrently(table.disks(), disk -> count(disk, due))
+      return FutureCombinators.mapConcurrently(table.disks(), disk -> count(disk, due))
           .thenApply(_ -> Ack.OK);
     });
   }
@@ -87,7 +87,7 @@ final class ReplicaBlockCounter {
             .map(replica -> new CountTask(replica, olderRelatives(replica), dependents(replica)))
             .toList();
     if (counts.isEmpty()) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     CompletableFuture<List<Optional<BlockUsage>>> counted =
         disk.read(store -> {
@@ -97,7 +97,7 @@ final class ReplicaBlockCounter {
           }
           return blocks;
         });
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         counted.thenApply(blocks -> {
           for (int i = 0; i < blocks.size(); i++) {
             var replica = counts.get(i).replica();
@@ -105,7 +105,7 @@ final class ReplicaBlockCounter {
           }
           return Ack.OK;
         }),
-        _ -> AsyncSteps.done()); // the disk is offline or stopped, so its replicas are not reported
+        _ -> FutureCombinators.done()); // the disk is offline or stopped, so its replicas are not reported
   }
 
   /// Empty if the previous count must be kept.

@@ -33,7 +33,7 @@ final class ReplicaCommandHandler {
   }
 
   CompletableFuture<PrepareReply> prepare(PrepareReplicas request) {
-    return AsyncSteps.mapConcurrently(request.extents(), this::prepare)
+    return FutureCombinators.mapConcurrently(request.extents(), this::prepare)
         .thenApply(PrepareReply::new);
   }
 
@@ -42,7 +42,7 @@ final class ReplicaCommandHandler {
         request.pids(),
         replica ->
             replica.commandIndex() > request.commandIndex()
-                ? AsyncSteps.done()
+                ? FutureCombinators.done()
                 : table.delete(replica, request.commandIndex()));
   }
 
@@ -51,21 +51,21 @@ final class ReplicaCommandHandler {
         request.pids(),
         replica -> {
           if (!replica.isPresent() || replica.header().provisionIndex() > request.commandIndex()) {
-            return AsyncSteps.done();
+            return FutureCombinators.done();
           }
           var header =
               replica
                   .header()
                   .withProvisioning(request.thin(), request.pinned(), request.commandIndex());
           return header.equals(replica.header())
-              ? AsyncSteps.done()
+              ? FutureCombinators.done()
               : table.storeHeader(replica, header);
         });
   }
 
   private CompletableFuture<Ack> forEach(
-      List<Long> pids, AsyncSteps.AsyncFunction<LocalReplica, Ack> step) {
-    return AsyncSteps.mapConcurrently(
+      List<Long> pids, FutureCombinators.AsyncFunction<LocalReplica, Ack> step) {
+    return FutureCombinators.mapConcurrently(
             pids,
             pid -> {
               var replica = table.getOrCreate(pid);
@@ -80,7 +80,7 @@ final class ReplicaCommandHandler {
         replica.queue.submit(() ->
             prepare(replica, entry)
                 .thenApply(_ -> new PrepareResult(replica.pid, null, replica.position)));
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         prepared,
         failure -> {
           LOG.log(
@@ -96,7 +96,7 @@ final class ReplicaCommandHandler {
       throws ClusterException {
     long generation = entry.generation();
     if (replica.commandIndex() == generation && replica.holds(generation)) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     } else if (replica.commandIndex() >= generation) {
       throw replica.supersededError(replica.commandIndex());
     }
@@ -132,7 +132,7 @@ final class ReplicaCommandHandler {
         prepared(ReplicaHeader.unfinished(entry.thin(), entry.pinned()), entry)
             .withState(ReplicaState.COMPLETE);
     // First delete any remains of an attempt that crashed.
-    return AsyncSteps.then(
+    return FutureCombinators.then(
         table.delete(replica, 0),
         _ ->
             entry.origin() == 0

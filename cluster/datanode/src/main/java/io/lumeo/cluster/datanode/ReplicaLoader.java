@@ -21,7 +21,7 @@ final class ReplicaLoader {
 
   /// Fills the table. An unreadable disk is taken offline.
   static CompletableFuture<Ack> load(ReplicaTable table, ExtentGeometry geometry) {
-    return AsyncSteps.mapConcurrently(table.disks(), ReplicaLoader::list)
+    return FutureCombinators.mapConcurrently(table.disks(), ReplicaLoader::list)
         .thenCompose(lists -> keepNewest(table, geometry, lists.stream().flatMap(List::stream)));
   }
 
@@ -37,7 +37,7 @@ final class ReplicaLoader {
           }
           return found;
         });
-    return AsyncSteps.recover(listed, failure -> takeOffline(disk, failure, List.of()));
+    return FutureCombinators.recover(listed, failure -> takeOffline(disk, failure, List.of()));
   }
 
   private static CompletableFuture<Ack> keepNewest(
@@ -54,11 +54,11 @@ final class ReplicaLoader {
         table.put(replica, found.disk(), found.header());
       }
     }
-    return AsyncSteps.mapConcurrently(outdated, ReplicaLoader::delete).thenApply(_ -> Ack.OK);
+    return FutureCombinators.mapConcurrently(outdated, ReplicaLoader::delete).thenApply(_ -> Ack.OK);
   }
 
   private static CompletableFuture<Ack> delete(StoredReplica copy) {
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         copy.disk().applyDurably(store -> store.delete(copy.pid())),
         failure -> takeOffline(copy.disk(), failure, Ack.OK));
   }

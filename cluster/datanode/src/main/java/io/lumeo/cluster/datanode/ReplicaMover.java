@@ -87,9 +87,9 @@ final class ReplicaMover {
               return placement
                   .other(from, replica.header(), needed)
                   .map(to -> move(replica, to))
-                  .orElseGet(AsyncSteps::done);
+                  .orElseGet(FutureCombinators::done);
             });
-    return AsyncSteps.recover(moved, failure -> logMoveFailure(replica, failure))
+    return FutureCombinators.recover(moved, failure -> logMoveFailure(replica, failure))
         .thenApply(_ -> !replica.disk().equals(from));
   }
 
@@ -103,7 +103,7 @@ final class ReplicaMover {
         .thenCompose(_ -> copy(replica, replica.pid, to, parent, replica.header()))
         .thenCompose(copy -> {
           table.put(replica, to, copy.header());
-          return AsyncSteps.recover(
+          return FutureCombinators.recover(
               from.applyDurably(store -> store.delete(replica.pid)),
               failure -> {
                 // The old copy may come back, so this generation must see no more writes.
@@ -117,7 +117,7 @@ final class ReplicaMover {
     LOG.log(
         Level.WARNING,
         "cannot move extent %d to another disk: %s".formatted(replica.pid, cause.getMessage()));
-    return AsyncSteps.done();
+    return FutureCombinators.done();
   }
 
   /// A replica that is on a disk, and not yet in the table.
@@ -140,7 +140,7 @@ final class ReplicaMover {
             placement
                 .forCopy(parent.disk(), header, bytes(mapped))
                 .map(to ->
-                    AsyncSteps.recover(
+                    FutureCombinators.recover(
                         copy(parent, replica.pid, to, null, header),
                         failure ->
                             logMoveFailure(replica, failure)
@@ -194,10 +194,10 @@ final class ReplicaMover {
           copyBlocks(source, pid, to, header.thin())
               .thenCompose(_ -> to.flush())
               .thenCompose(_ -> to.applyDurably(store -> store.setHeader(pid, finished.encode())));
-      return AsyncSteps.recover(
+      return FutureCombinators.recover(
           copied.thenApply(_ -> new NewReplica(to, finished)),
           failure ->
-              AsyncSteps.recover(
+              FutureCombinators.recover(
                       to.applyDurably(store -> store.delete(pid)), also -> takeOffline(to, also))
                   .thenCompose(_ -> failedFuture(failure)));
     });
@@ -212,7 +212,7 @@ final class ReplicaMover {
                 .thenCompose(inherited -> {
                   var either = (BitSet) wanted.clone();
                   either.or(inherited);
-                  return AsyncSteps.forEachSequentially(
+                  return FutureCombinators.forEachSequentially(
                       either.stream().iterator(),
                       block ->
                           wanted.get(block)
@@ -254,7 +254,7 @@ final class ReplicaMover {
     if (cause.code() != Code.UNREACHABLE) { // else the datanode is being stopped
       disk.takeOffline(String.valueOf(cause.getMessage()));
     }
-    return AsyncSteps.done();
+    return FutureCombinators.done();
   }
 
   private long bytes(BitSet blocks) {

@@ -105,14 +105,14 @@ final class ReplicaReadHandler {
 
   /// Checks before and after `read` that the replica matches the request.
   private <T> CompletableFuture<T> readValidated(
-      long pid, long generation, long sequence, AsyncSteps.AsyncFunction<LocalReplica, T> read)
+      long pid, long generation, long sequence, FutureCombinators.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     if (sequence == DatanodeRequest.CLOSED) {
       return readClosed(pid, generation, read);
     }
     var session = table.session(pid, generation);
-    return AsyncSteps.then(
-        AsyncSteps.then(session.awaitApplied(sequence), _ -> read.begin(session.replica())),
+    return FutureCombinators.then(
+        FutureCombinators.then(session.awaitApplied(sequence), _ -> read.begin(session.replica())),
         value -> {
           var _ = table.session(pid, generation);
           return completedFuture(value);
@@ -120,11 +120,11 @@ final class ReplicaReadHandler {
   }
 
   private <T> CompletableFuture<T> readClosed(
-      long pid, long generation, AsyncSteps.AsyncFunction<LocalReplica, T> read)
+      long pid, long generation, FutureCombinators.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     var replica = table.requireComplete(pid, generation);
     long resets = replica.resets();
-    return AsyncSteps.then(
+    return FutureCombinators.then(
         read.begin(replica),
         value -> {
           if (replica.resets() != resets) {
@@ -144,7 +144,7 @@ final class ReplicaReadHandler {
               ? NO_BYTES
               : new DataReply(MemorySegment.ofArray(bytes));
         });
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         read,
         Code.DAMAGED,
         damage -> {

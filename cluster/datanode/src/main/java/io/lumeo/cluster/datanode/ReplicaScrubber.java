@@ -74,7 +74,7 @@ final class ReplicaScrubber {
     return replica
         .mappedBlocks()
         .thenCompose(blocks ->
-            AsyncSteps.forEachSequentially(
+            FutureCombinators.forEachSequentially(
                     blocks.stream().iterator(),
                     block ->
                         check(replica, block)
@@ -95,11 +95,11 @@ final class ReplicaScrubber {
             (int) (offset / geometry.blockBytes()),
             (int) Math.ceilDiv(offset + lengthBytes, geometry.blockBytes()));
     var checked =
-        AsyncSteps.forEachSequentially(
+        FutureCombinators.forEachSequentially(
             blocks.iterator(),
             block ->
                 isDamaged(replica)
-                    ? AsyncSteps.done()
+                    ? FutureCombinators.done()
                     : check(replica, block).thenApply(_ -> Ack.OK));
     loop.onComplete(checked, _ -> {}, cause -> logSkipped(replica, cause));
   }
@@ -113,7 +113,7 @@ final class ReplicaScrubber {
     checkedBytes = 0;
     damagedBlocks = 0;
     loop.onComplete(
-        AsyncSteps.forEachSequentially(table.present().iterator(), this::scrub),
+        FutureCombinators.forEachSequentially(table.present().iterator(), this::scrub),
         _ -> finish(),
         _ -> running = false); // the datanode is being stopped
   }
@@ -134,27 +134,27 @@ final class ReplicaScrubber {
 
   private CompletableFuture<Ack> scrub(LocalReplica replica) {
     if (stopping || !replica.holds(0)) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     long damagedBefore = damagedBlocks;
     boolean marked = isDamaged(replica);
     var scrubbed =
         unverifiedBlocks(replica)
             .thenCompose(blocks ->
-                AsyncSteps.forEachSequentially(
+                FutureCombinators.forEachSequentially(
                     blocks.stream().iterator(), block -> scrub(replica, block)))
             .thenCompose(_ ->
                 marked && damagedBlocks == damagedBefore
                     ? replica.queue.submit(() -> mark(replica, ReplicaState.COMPLETE))
-                    : AsyncSteps.done());
-    return AsyncSteps.recover(
+                    : FutureCombinators.done());
+    return FutureCombinators.recover(
         scrubbed,
         cause -> {
           if (cause.code() == Code.UNREACHABLE) {
             throw cause;
           }
           logSkipped(replica, cause);
-          return AsyncSteps.done();
+          return FutureCombinators.done();
         });
   }
 
@@ -164,7 +164,7 @@ final class ReplicaScrubber {
     boolean trusted = parent != null && parent.header().state() == ReplicaState.COMPLETE;
     var olderRelatives =
         parent != null && trusted && !isDamaged(replica) ? List.of(parent.pid) : List.<Long>of();
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         replica.read(store -> ReplicaBlockCounter.ownBlocks(store, replica.pid, olderRelatives)),
         Code.NOT_FOUND,
         _ -> replica.mappedBlocks());
@@ -204,7 +204,7 @@ final class ReplicaScrubber {
   private CompletableFuture<Ack> mark(LocalReplica replica, ReplicaState state) {
     return replica.holds(0) && replica.header().state() != state
         ? table.storeHeader(replica, replica.header().withState(state))
-        : AsyncSteps.done();
+        : FutureCombinators.done();
   }
 
   private static boolean isDamaged(LocalReplica replica) {

@@ -197,7 +197,7 @@ final class ReplicaTable {
     var deleted =
         replica.isPresent()
             ? replica.disk().applyDurably(store -> store.delete(replica.pid))
-            : AsyncSteps.done();
+            : FutureCombinators.done();
     return deleted.thenApply(done -> {
       markDeleted(replica, commandIndex);
       return done;

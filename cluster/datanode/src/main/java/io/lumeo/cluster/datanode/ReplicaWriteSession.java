@@ -108,7 +108,7 @@ final class ReplicaWriteSession {
   /// Completes when the changes up to `sequence` are applied.
   CompletableFuture<Ack> awaitApplied(long sequence) {
     if (sequence <= applied) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     } else if (refusal != null) {
       return failedFuture(refusal);
     }
@@ -153,7 +153,7 @@ final class ReplicaWriteSession {
   /// flushes, which saves two thread handoffs.
   private CompletableFuture<Ack> applyBatch() {
     if (refusal != null) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     var batch = nextBatch();
     boolean flush = batch.stream().allMatch(ReplicaWriteSession::wantsFlush);
@@ -180,7 +180,7 @@ final class ReplicaWriteSession {
             return context.reservations().recount(); // and the change is tried again
           }
           return outcome.failure() == null
-              ? AsyncSteps.done()
+              ? FutureCombinators.done()
               : onRejected(batch.get(outcome.count()), ClusterException.of(outcome.failure()));
         });
   }

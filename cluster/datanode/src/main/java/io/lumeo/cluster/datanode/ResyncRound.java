@@ -95,7 +95,7 @@ final class ResyncRound {
     }
     context
         .loop()
-        .onComplete(AsyncSteps.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
+        .onComplete(FutureCombinators.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
   }
 
   /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
@@ -157,7 +157,7 @@ final class ResyncRound {
     var source = sources.getFirst();
     var baseline = replica.baseline;
     var since = baseline != null && baseline.source().equals(source) ? baseline.cursor() : null;
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         call(source, new GetChangedBlocks(replica.pid, command.generation(), since)),
         cause -> {
           dropSource(source, cause);
@@ -169,7 +169,7 @@ final class ResyncRound {
     checkActive();
     var first = sources.getFirst();
     sourceMapped = changes.mapped().toBitSet();
-    return AsyncSteps.then(
+    return FutureCombinators.then(
         replica.mappedBlocks(),
         mapped -> {
           checkActive();
@@ -177,7 +177,7 @@ final class ResyncRound {
           var blocks = candidates(changes);
           remainingBytes = (long) blocks.cardinality() * blockBytes;
           var queue = blocks.stream().iterator();
-          return AsyncSteps.mapConcurrently(
+          return FutureCombinators.mapConcurrently(
                   Collections.nCopies(WINDOW, queue), shared -> runWorker(shared, first))
               .thenCompose(_ -> replica.queue.submit(() -> finish(first, changes)));
         });
@@ -198,7 +198,7 @@ final class ResyncRound {
 
   private CompletableFuture<Ack> runWorker(Iterator<Integer> blocks, String first) {
     var worked =
-        AsyncSteps.forEachSequentially(
+        FutureCombinators.forEachSequentially(
             blocks,
             block ->
                 copyBlock(block, first)
@@ -206,7 +206,7 @@ final class ResyncRound {
                       remainingBytes -= blockBytes;
                       return done;
                     }));
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         worked,
         cause -> {
           end(cause);
@@ -223,7 +223,7 @@ final class ResyncRound {
     if (command.mode() == ResyncMode.FINAL) {
       Collections.rotate(choice, block);
     }
-    return AsyncSteps.then(
+    return FutureCombinators.then(
         digest(block), localHash -> fetch(block, localHash, choice.iterator(), first));
   }
 
@@ -248,12 +248,12 @@ final class ResyncRound {
     }
     var source = choice.next();
     if (source.equals(context.settings().address())) {
-      return damagedHere ? fetch(block, localHash, choice, first) : AsyncSteps.done();
+      return damagedHere ? fetch(block, localHash, choice, first) : FutureCombinators.done();
     }
     if (!source.equals(first)) {
       unverified.set(block);
     }
-    return AsyncSteps.then(
+    return FutureCombinators.then(
         fetchFrom(
             source,
             new FetchBlock(replica.pid, command.generation(), block, localHash.orElse(null))),
@@ -265,7 +265,7 @@ final class ResyncRound {
 
   /// Empty if the next source is to be tried.
   private CompletableFuture<Optional<DataReply>> fetchFrom(String source, FetchBlock fetch) {
-    return AsyncSteps.recover(
+    return FutureCombinators.recover(
         call(source, fetch).thenApply(Optional::of),
         cause -> {
           if (cause.code() != Code.DAMAGED) {
@@ -291,7 +291,7 @@ final class ResyncRound {
     }
     unverified.set(block);
     stillDamaged = true;
-    return AsyncSteps.done();
+    return FutureCombinators.done();
   }
 
   /// Reconciled replicas must all use the same source, so they must not skip one.
@@ -311,11 +311,11 @@ final class ResyncRound {
 
   private CompletableFuture<Ack> write(int block, MemorySegment bytes) {
     if (bytes.byteSize() == 0) {
-      return AsyncSteps.done();
+      return FutureCombinators.done();
     }
     copiedBytes += blockBytes;
     context.copiedBytes().add(blockBytes);
-    var permit = limited ? context.limit().acquire(blockBytes) : AsyncSteps.done();
+    var permit = limited ? context.limit().acquire(blockBytes) : FutureCombinators.done();
     return change(block, () -> store(block, bytes)).thenCompose(_ -> permit);
   }
 
@@ -337,18 +337,18 @@ final class ResyncRound {
             store -> store.write(replica.pid, offset(block), bytes));
   }
 
-  private CompletableFuture<Ack> change(int block, AsyncSteps.AsyncSupplier<Ack> action) {
+  private CompletableFuture<Ack> change(int block, FutureCombinators.AsyncSupplier<Ack> action) {
     return replica.queue.submit(() ->
-        AsyncSteps.recover(
+        FutureCombinators.recover(
             apply(block, action),
             Code.NO_SPACE,
             full ->
-                AsyncSteps.then(
+                FutureCombinators.then(
                     context.mover().moveToFreeDisk(replica, remainingBytes),
                     moved -> moved ? apply(block, action) : failedFuture(full))));
   }
 
-  private CompletableFuture<Ack> apply(int block, AsyncSteps.AsyncSupplier<Ack> action)
+  private CompletableFuture<Ack> apply(int block, FutureCombinators.AsyncSupplier<Ack> action)
       throws ClusterException {
     checkActive();
     replica.position = null;
@@ -384,7 +384,7 @@ final class ResyncRound {
     return replica
         .flush()
         .thenCompose(_ ->
-            after.equals(before) ? AsyncSteps.done() : context.table().storeHeader(replica, after))
+            after.equals(before) ? FutureCombinators.done() : context.table().storeHeader(replica, after))
         .thenApply(done -> {
           if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
             LOG.log(Level.INFO, "extent " + replica.pid + " was repaired from another replica");

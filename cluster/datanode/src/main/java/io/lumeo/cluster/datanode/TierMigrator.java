@@ -88,7 +88,7 @@ final class TierMigrator {
     moving = true;
     var moved =
         replica.queue.submit(
-            () -> target(replica).map(to -> mover.move(replica, to)).orElseGet(AsyncSteps::done));
+            () -> target(replica).map(to -> mover.move(replica, to)).orElseGet(FutureCombinators::done));
     loop.onComplete(
         moved,
         _ -> {

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.datanode;
 
 /// A datanode's history marker, which survives its simulated restarts.
-public final class MemoryMarkerStore implements DatanodeMarkerStore {
+public final class MemoryMarkerStore implements DatanodeRollbackMarkerStore {
   private long marker;
 
   public MemoryMarkerStore() {}

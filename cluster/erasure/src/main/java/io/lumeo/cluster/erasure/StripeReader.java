@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.RpcTransport;
 import io.lumeo.cluster.protocol.Stripe;
@@ -59,12 +59,12 @@ public final class StripeReader {
       int within = (int) ((offset + done) % blockBytes);
       var target = result.asSlice(done, Math.min(lengthBytes - done, blockBytes - within));
       var range =
-          new FragmentReader.Range(
+          new ErasureFragmentReader.Range(
               (int) (block % stripe.data()),
               block / stripe.data() * blockBytes + within,
               (int) target.byteSize());
       parts.add(
-          new FragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
+          new ErasureFragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
       done += range.lengthBytes();
     }
     return all(parts).thenApply(_ -> result);
@@ -75,8 +75,8 @@ public final class StripeReader {
   public CompletableFuture<MemorySegment> compute(Stripe stripe, int fragment, int row) {
     var original = stripe.original();
     if (original == null) {
-      var range = new FragmentReader.Range(fragment, (long) row * blockBytes, blockBytes);
-      return new FragmentReader(this, stripe, range).decode();
+      var range = new ErasureFragmentReader.Range(fragment, (long) row * blockBytes, blockBytes);
+      return new ErasureFragmentReader(this, stripe, range).decode();
     }
     if (fragment < stripe.data()) {
       return originalBlock(stripe, original, row * stripe.data() + fragment);
@@ -86,8 +86,8 @@ public final class StripeReader {
 
   /// Reads a row from every replica of every fragment, and verifies the blocks against one another
   /// and the original extent, if any. Fails only if the original is unreadable.
-  public CompletableFuture<StripeRowCheck> check(Stripe stripe, int row) {
-    return StripeRowCheck.of(this, stripe, row);
+  public CompletableFuture<StripeParityCheck> check(Stripe stripe, int row) {
+    return StripeParityCheck.of(this, stripe, row);
   }
 
   EventLoop loop() {
@@ -111,7 +111,7 @@ public final class StripeReader {
 
   /// The data blocks of a row, by fragment.
   private CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
-      Stripe stripe, ExtentSlot original, int row) {
+      Stripe stripe, ExtentMapEntry original, int row) {
     var data = new TreeMap<Integer, MemorySegment>();
     var reads =
         IntStream.range(0, stripe.data())
@@ -126,7 +126,7 @@ public final class StripeReader {
   /// Fails if a live replica does not respond, or if the only second copy is on a datanode that is
   /// down.
   CompletableFuture<List<MemorySegment>> originalCopies(
-      Stripe stripe, ExtentSlot original, int block) {
+      Stripe stripe, ExtentMapEntry original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
     }
@@ -155,12 +155,12 @@ public final class StripeReader {
   }
 
   CompletableFuture<MemorySegment> fetchBlock(
-      ExtentSlot extent, ReplicaLocation replica, int block) {
+      ExtentMapEntry extent, ReplicaLocation replica, int block) {
     return fetch(extent, replica, (long) block * blockBytes, blockBytes);
   }
 
   CompletableFuture<MemorySegment> fetch(
-      ExtentSlot extent, ReplicaLocation replica, long offset, int lengthBytes) {
+      ExtentMapEntry extent, ReplicaLocation replica, long offset, int lengthBytes) {
     var request =
         new DatanodeRequest.Read(
             extent.pid(), extent.generation(), DatanodeRequest.CLOSED, offset, lengthBytes);
@@ -193,7 +193,7 @@ public final class StripeReader {
   }
 
   private CompletableFuture<MemorySegment> originalBlock(
-      Stripe stripe, ExtentSlot original, int block) {
+      Stripe stripe, ExtentMapEntry original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }
@@ -204,7 +204,7 @@ public final class StripeReader {
   }
 
   private CompletableFuture<MemorySegment> readFromAny(
-      ExtentSlot extent, Iterator<ReplicaLocation> replicas, int block, boolean allDamaged) {
+      ExtentMapEntry extent, Iterator<ReplicaLocation> replicas, int block, boolean allDamaged) {
     if (!replicas.hasNext()) {
       return ClusterException.failure(
           allDamaged ? Code.DAMAGED : Code.UNREACHABLE,

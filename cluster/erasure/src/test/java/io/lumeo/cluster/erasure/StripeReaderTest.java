@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.Stripe;
@@ -50,7 +50,7 @@ class StripeReaderTest {
   private final byte[][] disks = new byte[7][3 * BLOCK];
   private final Map<Integer, CompletableFuture<DatanodeRequest.DataReply>> faults = new HashMap<>();
   private final List<Integer> asked = new ArrayList<>();
-  private final List<ExtentSlot> fragments =
+  private final List<ExtentMapEntry> fragments =
       IntStream.range(0, 5).mapToObj(n -> slot(n, n)).toList();
   private final Stripe unfinished = new Stripe(3, BLOCKS, fragments, slot(5, 5, 6));
   private final Stripe stripe = new Stripe(3, BLOCKS, fragments, null);
@@ -130,7 +130,7 @@ class StripeReaderTest {
     }
     fail(4, Code.DAMAGED);
     assertThat(check(stripe, 2).readFailures())
-        .extracting(StripeRowCheck.ReadFailure::node)
+        .extracting(StripeParityCheck.ReadFailure::node)
         .containsExactly("n4");
   }
 
@@ -156,7 +156,7 @@ class StripeReaderTest {
 
     var replicas = new ArrayList<>(slot(5, 5, 6).current());
     replicas.add(new ReplicaLocation("n7", "n7", "", true));
-    var oneDown = new Stripe(3, BLOCKS, fragments, new ExtentSlot(5, 105, 1, true, replicas));
+    var oneDown = new Stripe(3, BLOCKS, fragments, new ExtentMapEntry(5, 105, 1, true, replicas));
     fail(5, Code.DAMAGED);
     assertThat(failure(reader.check(oneDown, 0))).isEqualTo(Code.UNREACHABLE);
     faults.clear();
@@ -177,7 +177,7 @@ class StripeReaderTest {
     return after(limit, reader.read(stripe, offset, lengthBytes)).resultNow().toArray(JAVA_BYTE);
   }
 
-  private StripeRowCheck check(Stripe checked, int row) {
+  private StripeParityCheck check(Stripe checked, int row) {
     return after(AT_ONCE, reader.check(checked, row)).resultNow();
   }
 
@@ -190,11 +190,11 @@ class StripeReaderTest {
     return result;
   }
 
-  private static ExtentSlot slot(int index, int... nodes) {
+  private static ExtentMapEntry slot(int index, int... nodes) {
     var replicas =
         Arrays.stream(nodes)
             .mapToObj(n -> new ReplicaLocation("n" + n, "n" + n, "", false))
             .toList();
-    return new ExtentSlot(index, 100 + index, 1, true, replicas);
+    return new ExtentMapEntry(index, 100 + index, 1, true, replicas);
   }
 }

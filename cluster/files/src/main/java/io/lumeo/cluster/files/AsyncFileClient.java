@@ -4,10 +4,10 @@ import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -26,10 +26,10 @@ public final class AsyncFileClient {
 
   private final FileClientContext context;
   private final Gateway gateway;
-  private final SegmentReader reader;
+  private final FileSegmentReader reader;
   private final SegmentCompactor compactor;
-  private final Map<RedundancyPolicy, SegmentWriter> writers = new LinkedHashMap<>();
-  private @Nullable CompletableFuture<FileRequest.RuleList> rules;
+  private final Map<RedundancyPolicy, FileSegmentWriter> writers = new LinkedHashMap<>();
+  private @Nullable CompletableFuture<ClusterFileRequest.RuleList> rules;
   private long rulesNanos;
   private boolean stopped;
 
@@ -47,35 +47,35 @@ public final class AsyncFileClient {
             settings.host(),
             settings.geometry(),
             settings.timings());
-    reader = new SegmentReader(context);
+    reader = new FileSegmentReader(context);
     compactor = new SegmentCompactor(context, reader, this::writer);
   }
 
-  public <R extends Record> CompletableFuture<R> call(FileRequest<R> request) {
+  public <R extends Record> CompletableFuture<R> call(ClusterFileRequest<R> request) {
     return context.callMaster(request);
   }
 
   /// Applies a change. After `UNREACHABLE` or `NOT_LEADER` the outcome is unknown.
-  public CompletableFuture<FileRequest.ChangeReply> change(FileChange change) {
+  public CompletableFuture<ClusterFileRequest.ChangeReply> change(ClusterFileChange change) {
     var changed = context.change(change);
-    return change instanceof FileChange.SetRule
-            || change instanceof FileChange.RemoveRule
-            || change instanceof FileChange.EnableVersioning
-            || change instanceof FileChange.EndVersioning
+    return change instanceof ClusterFileChange.SetRule
+            || change instanceof ClusterFileChange.RemoveRule
+            || change instanceof ClusterFileChange.EnableVersioning
+            || change instanceof ClusterFileChange.EndVersioning
         ? FileClientContext.andFinally(changed, () -> rules = null)
         : changed;
   }
 
   /// The rule for a path, as it was at most two heartbeats ago.
-  public CompletableFuture<DirectoryRule> rule(String path) {
+  public CompletableFuture<DirectoryStorageRule> rule(String path) {
     long now = context.loop().nanos();
     if (rules == null
         || rules.isCompletedExceptionally()
         || now - rulesNanos > 2 * context.timings().heartbeat().toNanos()) {
-      rules = context.callMaster(new FileRequest.ListRules());
+      rules = context.callMaster(new ClusterFileRequest.ListRules());
       rulesNanos = now;
     }
-    return rules.thenApply(all -> DirectoryRule.of(path, all.rules()));
+    return rules.thenApply(all -> DirectoryStorageRule.of(path, all.rules()));
   }
 
   public PendingUpload newUpload() {
@@ -92,7 +92,7 @@ public final class AsyncFileClient {
   }
 
   /// Rewrites all live data of a segment from intact replicas or fragments. This repairs
-  /// [silent][FileDefect#silent] corruption for all files in the segment.
+  /// [silent][DamagedFileRange#silent] corruption for all files in the segment.
   public CompletableFuture<Ack> rewrite(long segment) {
     return compactor.evacuate(segment);
   }
@@ -104,14 +104,14 @@ public final class AsyncFileClient {
 
   /// Releases the open segments once their spans are committed. Later writes allocate others.
   public CompletableFuture<Ack> release() {
-    return FileClientContext.all(writers.values().stream().map(SegmentWriter::release).toList());
+    return FileClientContext.all(writers.values().stream().map(FileSegmentWriter::release).toList());
   }
 
   public void stop() {
     stopped = true;
   }
 
-  CompletableFuture<MemorySegment> read(SpanChunk chunk) {
+  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
     return reader.read(chunk);
   }
 
@@ -144,8 +144,8 @@ public final class AsyncFileClient {
             });
   }
 
-  private SegmentWriter writer(RedundancyPolicy redundancy) {
+  private FileSegmentWriter writer(RedundancyPolicy redundancy) {
     return writers.computeIfAbsent(
-        redundancy, _ -> new SegmentWriter(context, gateway, redundancy));
+        redundancy, _ -> new FileSegmentWriter(context, gateway, redundancy));
   }
 }

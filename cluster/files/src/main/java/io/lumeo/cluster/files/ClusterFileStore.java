@@ -3,22 +3,22 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.network.TlsRpcTransport;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.Closeable;
@@ -71,8 +71,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   ///
   /// @param admin supplies the credentials and masters; the caller closes it
   /// @throws IOException if the cluster status cannot be fetched
-  public static ClusterFileStore open(AdminClient admin) throws IOException {
-    var status = admin.call(new AdminRequest.GetStatus(false));
+  public static ClusterFileStore open(ClusterAdminClient admin) throws IOException {
+    var status = admin.call(new ClusterAdminRequest.GetStatus(false));
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
     var settings =
         new Gateway.Settings(
@@ -110,24 +110,24 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var sorted = new TreeMap<String, String>();
     var stored =
         store(
-            new UploadTarget(path, sorted, 0, 0),
+            new UploadedFileOrPart(path, sorted, 0, 0),
             body,
             expectedBytes,
             () -> {
               sorted.putAll(metadata);
-              return content -> new FileChange.Put(path, content, sorted, precondition);
+              return content -> new ClusterFileChange.Put(path, content, sorted, precondition);
             });
     return createdVersion(stored.changed(), path, stored.sizeBytes(), stored.etag(), sorted);
   }
 
   @Override
   public Optional<FileVersion> head(String path) throws IOException {
-    return Optional.ofNullable(call(new FileRequest.Head(path)).version());
+    return Optional.ofNullable(call(new ClusterFileRequest.Head(path)).version());
   }
 
   @Override
   public Optional<FileVersion> version(long id) throws IOException {
-    return Optional.ofNullable(call(new FileRequest.GetVersion(id, false)).version());
+    return Optional.ofNullable(call(new ClusterFileRequest.GetVersion(id, false)).version());
   }
 
   @Override
@@ -145,7 +145,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   ///
   /// @param progress receives the number of bytes verified
   /// @throws IOException if the file's data cannot be located or the thread is interrupted
-  public List<FileDefect> verify(FileVersion file, LongConsumer progress) throws IOException {
+  public List<DamagedFileRange> verify(FileVersion file, LongConsumer progress) throws IOException {
     return verify(reader(file), 0, file.sizeBytes(), progress);
   }
 
@@ -153,19 +153,19 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   ///
   /// @param repaired the defects that a second read confirmed as repaired
   /// @param failures the error for each segment that could not be rewritten or reread
-  public record RepairResult(List<FileDefect> repaired, SortedMap<Long, String> failures) {}
+  public record RepairResult(List<DamagedFileRange> repaired, SortedMap<Long, String> failures) {}
 
-  /// Repairs the [silent][FileDefect#silent] defects found by [#verify]; the masters repair the
+  /// Repairs the [silent][DamagedFileRange#silent] defects found by [#verify]; the masters repair the
   /// others. A failed segment does not stop the rest.
   ///
   /// @param progress receives the rewritten and total numbers of segments
   /// @throws IOException if the thread is interrupted
   public RepairResult repair(
-      FileVersion file, List<FileDefect> defects, BiConsumer<Long, Long> progress)
+      FileVersion file, List<DamagedFileRange> defects, BiConsumer<Long, Long> progress)
       throws IOException {
-    var silent = defects.stream().filter(FileDefect::silent).toList();
-    var segments = silent.stream().map(FileDefect::segment).distinct().toList();
-    var repaired = new ArrayList<FileDefect>();
+    var silent = defects.stream().filter(DamagedFileRange::silent).toList();
+    var segments = silent.stream().map(DamagedFileRange::segment).distinct().toList();
+    var repaired = new ArrayList<DamagedFileRange>();
     var failures = new TreeMap<Long, String>();
     long done = 0;
     for (long segment : segments) {
@@ -184,15 +184,15 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return new RepairResult(repaired, failures);
   }
 
-  private boolean isRepaired(FileVersion file, FileDefect defect) throws IOException {
+  private boolean isRepaired(FileVersion file, DamagedFileRange defect) throws IOException {
     var left =
         verify(reader(file), defect.position(), defect.position() + defect.lengthBytes(), _ -> {});
-    return left.stream().noneMatch(FileDefect::damaged);
+    return left.stream().noneMatch(DamagedFileRange::damaged);
   }
 
   @Override
-  public FilePage list(FileQuery query) throws IOException {
-    return call(new FileRequest.ListFiles(query, false));
+  public FileListingPage list(FileListingQuery query) throws IOException {
+    return call(new ClusterFileRequest.ListFiles(query, false));
   }
 
   @Override
@@ -205,7 +205,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var source = requireVersion(sourceId);
     var sorted = metadata == null ? null : new TreeMap<>(metadata);
     return createdVersion(
-        change(new FileChange.Copy(sourceId, path, sorted, precondition)),
+        change(new ClusterFileChange.Copy(sourceId, path, sorted, precondition)),
         path,
         source.sizeBytes(),
         source.etag(),
@@ -215,17 +215,17 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public Optional<FileVersion> delete(String path, FilePrecondition precondition)
       throws IOException {
-    return Optional.ofNullable(change(new FileChange.Delete(path, precondition)).version());
+    return Optional.ofNullable(change(new ClusterFileChange.Delete(path, precondition)).version());
   }
 
   @Override
   public void purge(long id) throws IOException {
-    change(new FileChange.Purge(id));
+    change(new ClusterFileChange.Purge(id));
   }
 
   @Override
   public FileVersion restore(String path) throws IOException {
-    var changed = change(new FileChange.Restore(path));
+    var changed = change(new ClusterFileChange.Restore(path));
     var version = changed.version();
     return version == null ? requireVersion(changed.id()) : version;
   }
@@ -235,7 +235,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public MultipartUpload beginUpload(String path, Map<String, String> metadata) throws IOException {
     var sorted = new TreeMap<>(metadata);
-    var changed = change(new FileChange.BeginUpload(path, sorted));
+    var changed = change(new ClusterFileChange.BeginUpload(path, sorted));
     return new MultipartUpload(changed.id(), path, changed.at(), sorted);
   }
 
@@ -246,13 +246,13 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var partChecksum = new StringBuilder();
     var stored =
         store(
-            new UploadTarget(begun.path(), begun.metadata(), upload, number),
+            new UploadedFileOrPart(begun.path(), begun.metadata(), upload, number),
             body,
             Long.MAX_VALUE,
             () -> {
               partChecksum.append(checksum.get());
               return content ->
-                  new FileChange.PutPart(upload, number, content, partChecksum.toString());
+                  new ClusterFileChange.PutPart(upload, number, content, partChecksum.toString());
             });
     var changed = stored.changed();
     return new MultipartUpload.Part(
@@ -267,7 +267,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public Optional<MultipartUpload> upload(long id) throws IOException {
     return Optional.ofNullable(
-        call(new FileRequest.GetUpload(id, MultipartUpload.MAX_PARTS)).upload());
+        call(new ClusterFileRequest.GetUpload(id, MultipartUpload.MAX_PARTS)).upload());
   }
 
   @Override
@@ -275,7 +275,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var parts = new ArrayList<MultipartUpload.Part>();
     while (true) {
       var page =
-          call(new FileRequest.GetUpload(upload, parts.isEmpty() ? 0 : parts.getLast().number()));
+          call(new ClusterFileRequest.GetUpload(upload, parts.isEmpty() ? 0 : parts.getLast().number()));
       if (page.upload() == null) {
         throw MultipartUpload.notFound(upload);
       }
@@ -288,7 +288,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public List<MultipartUpload> uploads(String prefix, String afterPath, long afterId, int limit)
       throws IOException {
-    return call(new FileRequest.ListUploads(prefix, afterPath, afterId, limit)).uploads();
+    return call(new ClusterFileRequest.ListUploads(prefix, afterPath, afterId, limit)).uploads();
   }
 
   @Override
@@ -301,7 +301,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var begun = requireUpload(upload);
     var etag = EtagCalculator.ofParts(parts);
     var complete =
-        new FileChange.CompleteUpload(
+        new ClusterFileChange.CompleteUpload(
             upload,
             parts.stream().map(MultipartUpload.Part::number).toList(),
             parts.stream().mapToLong(MultipartUpload.Part::id).sum(),
@@ -316,46 +316,46 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
 
   @Override
   public void abortUpload(long upload) throws IOException {
-    change(new FileChange.AbortUpload(upload, false));
+    change(new ClusterFileChange.AbortUpload(upload, false));
   }
 
   // Rules and properties
 
   @Override
-  public List<DirectoryRule> rules() throws IOException {
-    return call(new FileRequest.ListRules()).rules();
+  public List<DirectoryStorageRule> rules() throws IOException {
+    return call(new ClusterFileRequest.ListRules()).rules();
   }
 
   @Override
-  public void setRule(DirectoryRule rule) throws IOException {
-    change(new FileChange.SetRule(rule));
+  public void setRule(DirectoryStorageRule rule) throws IOException {
+    change(new ClusterFileChange.SetRule(rule));
   }
 
   @Override
   public void removeRule(String prefix) throws IOException {
-    change(new FileChange.RemoveRule(prefix));
+    change(new ClusterFileChange.RemoveRule(prefix));
   }
 
   @Override
   public long enableVersioning(String bucket) throws IOException {
-    return change(new FileChange.EnableVersioning(bucket)).id();
+    return change(new ClusterFileChange.EnableVersioning(bucket)).id();
   }
 
   @Override
   public void endVersioning(String bucket) throws IOException {
-    change(new FileChange.EndVersioning(bucket));
+    change(new ClusterFileChange.EndVersioning(bucket));
   }
 
   @Override
   public Optional<String> property(String key) throws IOException {
-    return Optional.ofNullable(call(new FileRequest.GetProperty(key)).value());
+    return Optional.ofNullable(call(new ClusterFileRequest.GetProperty(key)).value());
   }
 
   @Override
   public SortedMap<String, String> properties(String prefix) throws IOException {
     var values = new TreeMap<String, String>();
     for (var from = prefix; from != null; ) {
-      var page = call(new FileRequest.ListProperties(prefix, from, Integer.MAX_VALUE));
+      var page = call(new ClusterFileRequest.ListProperties(prefix, from, Integer.MAX_VALUE));
       values.putAll(page.values());
       from = page.next();
     }
@@ -365,7 +365,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public void setProperty(String key, @Nullable String expected, @Nullable String value)
       throws IOException {
-    change(new FileChange.SetProperty(key, expected, value));
+    change(new ClusterFileChange.SetProperty(key, expected, value));
   }
 
   // Space
@@ -373,21 +373,21 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// Returns the usage totals of all files.
   ///
   /// @throws IOException if no leader responds
-  public FileTotals totals() throws IOException {
-    return call(new FileRequest.GetTotals());
+  public ClusterFileStats totals() throws IOException {
+    return call(new ClusterFileRequest.GetTotals());
   }
 
   /// Collects garbage now, and compacts the segments that no gateway is compacting.
   ///
   /// @param progress receives the compacted and total numbers of segments
   /// @throws IOException if no leader responds or compaction fails
-  public FileTotals collect(BiConsumer<Long, Long> progress) throws IOException {
+  public ClusterFileStats collect(BiConsumer<Long, Long> progress) throws IOException {
     bridge.call(client::release);
-    long sparse = call(new FileRequest.Collect()).sparseSegments();
+    long sparse = call(new ClusterFileRequest.Collect()).sparseSegments();
     for (long done = 1; bridge.call(client::compactOne); done++) {
       progress.accept(done, sparse);
     }
-    return call(new FileRequest.Collect());
+    return call(new ClusterFileRequest.Collect());
   }
 
   /// Releases the segments and fails pending calls.
@@ -401,14 +401,14 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     onClose.run();
   }
 
-  private List<FileDefect> verify(
+  private List<DamagedFileRange> verify(
       FileVersionReader reader, long from, long end, LongConsumer progress) throws IOException {
-    var defects = new ArrayList<FileDefect>();
+    var defects = new ArrayList<DamagedFileRange>();
     for (long done = from; done < end; ) {
       long position = done;
       int length = (int) Math.min(windowBytes(), end - done);
       bridge.call(() -> reader.check(position, length)).stream()
-          .sorted(Comparator.comparingLong(FileDefect::position).thenComparing(FileDefect::node))
+          .sorted(Comparator.comparingLong(DamagedFileRange::position).thenComparing(DamagedFileRange::node))
           .forEach(defect -> defect.addTo(defects));
       done += length;
       progress.accept(done);
@@ -420,19 +420,19 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return client.geometry();
   }
 
-  MemorySegment read(SpanChunk chunk) throws IOException {
+  MemorySegment read(ChecksummedFileChunk chunk) throws IOException {
     return bridge.call(() -> client.read(chunk));
   }
 
-  private record UploadResult(FileRequest.ChangeReply changed, long sizeBytes, String etag) {}
+  private record UploadResult(ClusterFileRequest.ChangeReply changed, long sizeBytes, String etag) {}
 
   /// Pipelines reading, writing and flushing of spans. Reads one byte ahead, so that the last span
   /// is never empty and its header can hold the file name.
   private UploadResult store(
-      UploadTarget name,
+      UploadedFileOrPart name,
       InputStream body,
       long expectedBytes,
-      Supplier<Function<FileChange.UploadContent, FileChange>> atEnd)
+      Supplier<Function<ClusterFileChange.UploadContent, ClusterFileChange>> atEnd)
       throws IOException {
     var redundancy = bridge.call(() -> client.rule(name.path())).redundancy();
     var pendingUpload = bridge.call(() -> completedFuture(client.newUpload()));
@@ -491,7 +491,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
 
   /// The masters no longer know a version that was replaced immediately.
   private static FileVersion createdVersion(
-      FileRequest.ChangeReply changed,
+      ClusterFileRequest.ChangeReply changed,
       String path,
       long sizeBytes,
       String etag,
@@ -517,11 +517,11 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return 4 * FileSpan.chunkBytes(client.geometry());
   }
 
-  private <R extends Record> R call(FileRequest<R> request) throws IOException {
+  private <R extends Record> R call(ClusterFileRequest<R> request) throws IOException {
     return bridge.call(() -> client.call(request));
   }
 
-  private FileRequest.ChangeReply change(FileChange change) throws IOException {
+  private ClusterFileRequest.ChangeReply change(ClusterFileChange change) throws IOException {
     return bridge.call(() -> client.change(change));
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.erasure.StripeReader;
-import io.lumeo.cluster.erasure.StripeRowCheck;
+import io.lumeo.cluster.erasure.StripeParityCheck;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Stripe;
@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads erasure-coded segments for [SegmentReader].
+/// Reads erasure-coded segments for [FileSegmentReader].
 final class ErasureCodedSegmentReader {
   private record Row(Stripe stripe, int number) {}
 
@@ -23,7 +23,7 @@ final class ErasureCodedSegmentReader {
   private final int blockBytes;
 
   /// Neighboring chunks are checked concurrently and share rows.
-  private final Map<Row, CompletableFuture<StripeRowCheck>> checking = new HashMap<>();
+  private final Map<Row, CompletableFuture<StripeParityCheck>> checking = new HashMap<>();
 
   ErasureCodedSegmentReader(FileClientContext context) {
     stripes =
@@ -31,7 +31,7 @@ final class ErasureCodedSegmentReader {
     blockBytes = context.geometry().blockBytes();
   }
 
-  CompletableFuture<MemorySegment> read(SpanChunk chunk, Stripe stripe) {
+  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, Stripe stripe) {
     return FileClientContext.recover(
             stripes.read(stripe, chunk.offset(), chunk.lengthBytes()),
             failure ->
@@ -42,12 +42,12 @@ final class ErasureCodedSegmentReader {
   }
 
   /// Reads every fragment, parity too.
-  CompletableFuture<List<FileDefect>> check(SpanChunk chunk, Stripe stripe) {
-    var defects = new LinkedHashSet<FileDefect>();
+  CompletableFuture<List<DamagedFileRange>> check(ChecksummedFileChunk chunk, Stripe stripe) {
+    var defects = new LinkedHashSet<DamagedFileRange>();
     for (var fragment : stripe.fragments()) {
       if (fragment.current().isEmpty()) {
         defects.add(
-            FileDefect.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
+            DamagedFileRange.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
       }
     }
     var checks = new ArrayList<CompletableFuture<?>>();
@@ -65,7 +65,7 @@ final class ErasureCodedSegmentReader {
               boolean damaged = failure.code() == Code.DAMAGED;
               return completedFuture(
                   defects.add(
-                      FileDefect.of(
+                      DamagedFileRange.of(
                           chunk, "", damaged, "too few intact fragments to read this range")));
             }));
     return FileClientContext.all(checks).thenApply(_ -> List.copyOf(defects));
@@ -73,7 +73,7 @@ final class ErasureCodedSegmentReader {
 
   /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
   private CompletableFuture<MemorySegment> readWithout(
-      SpanChunk chunk, Stripe stripe, int suspect) {
+      ChecksummedFileChunk chunk, Stripe stripe, int suspect) {
     if (suspect == stripe.fragments().size()) {
       return unreadable(chunk, true, "its fragments do not match the uploaded data");
     }
@@ -82,20 +82,20 @@ final class ErasureCodedSegmentReader {
         .thenCompose(right -> right ? read : readWithout(chunk, stripe, suspect + 1));
   }
 
-  private CompletableFuture<StripeRowCheck> check(Row row) {
+  private CompletableFuture<StripeParityCheck> check(Row row) {
     var running = checking.computeIfAbsent(row, _ -> stripes.check(row.stripe(), row.number()));
     return FileClientContext.andFinally(running, () -> checking.remove(row, running));
   }
 
-  private static List<FileDefect> defects(SpanChunk chunk, Stripe stripe, StripeRowCheck found) {
-    var defects = new ArrayList<FileDefect>();
+  private static List<DamagedFileRange> defects(ChecksummedFileChunk chunk, Stripe stripe, StripeParityCheck found) {
+    var defects = new ArrayList<DamagedFileRange>();
     for (var unread : found.readFailures()) {
       boolean damaged = unread.failure().code() == Code.DAMAGED;
       var problem = name(stripe, unread.fragment()) + (damaged ? " is damaged" : " cannot be read");
-      defects.add(FileDefect.of(chunk, unread.node(), damaged, problem));
+      defects.add(DamagedFileRange.of(chunk, unread.node(), damaged, problem));
     }
     if (!found.consistent()) {
-      defects.add(FileDefect.ofSilentDamage(chunk, "", "the fragments are inconsistent"));
+      defects.add(DamagedFileRange.ofSilentDamage(chunk, "", "the fragments are inconsistent"));
     }
     return defects;
   }
@@ -106,7 +106,7 @@ final class ErasureCodedSegmentReader {
   }
 
   private static CompletableFuture<MemorySegment> unreadable(
-      SpanChunk chunk, boolean damaged, String reason) {
+      ChecksummedFileChunk chunk, boolean damaged, String reason) {
     return ClusterException.failure(
         damaged ? Code.DAMAGED : Code.FAILED,
         "cannot read segment %d at file offset %d: %s; %s"

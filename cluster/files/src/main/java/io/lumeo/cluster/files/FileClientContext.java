@@ -6,10 +6,10 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,13 +27,13 @@ record FileClientContext(
     ExtentGeometry geometry,
     ClusterTimeouts timings) {
   /// Sends a request to the leader, retrying through an election.
-  <R extends Record> CompletableFuture<R> callMaster(FileRequest<R> request) {
+  <R extends Record> CompletableFuture<R> callMaster(ClusterFileRequest<R> request) {
     return masters.callHedged(
         request, timings.heartbeat(), timings.down(), timings.down().multipliedBy(3));
   }
 
-  CompletableFuture<FileRequest.ChangeReply> change(FileChange change) {
-    return callMaster(new FileRequest.ApplyChange(uniqueNumber(), change));
+  CompletableFuture<ClusterFileRequest.ChangeReply> change(ClusterFileChange change) {
+    return callMaster(new ClusterFileRequest.ApplyChange(uniqueNumber(), change));
   }
 
   long uniqueNumber() {

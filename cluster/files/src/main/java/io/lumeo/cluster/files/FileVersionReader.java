@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,13 +25,13 @@ public final class FileVersionReader {
   private static final int RETRIES = 5;
 
   private final FileClientContext context;
-  private final SegmentReader segments;
+  private final FileSegmentReader segments;
   private final long version;
 
   /// The page that the masters gave last, by position.
-  private final TreeMap<Long, SpanChunk> cachedChunks = new TreeMap<>();
+  private final TreeMap<Long, ChecksummedFileChunk> cachedChunks = new TreeMap<>();
 
-  FileVersionReader(FileClientContext context, SegmentReader segments, long version) {
+  FileVersionReader(FileClientContext context, FileSegmentReader segments, long version) {
     this.context = context;
     this.segments = segments;
     this.version = version;
@@ -60,8 +60,8 @@ public final class FileVersionReader {
   }
 
   /// Verifies every replica of the chunks that start in a range, and returns the defects.
-  public CompletableFuture<List<FileDefect>> check(long position, int lengthBytes) {
-    var defects = new ArrayList<FileDefect>();
+  public CompletableFuture<List<DamagedFileRange>> check(long position, int lengthBytes) {
+    var defects = new ArrayList<DamagedFileRange>();
     return forEachChunk(
             position,
             position + lengthBytes,
@@ -74,10 +74,10 @@ public final class FileVersionReader {
 
   /// Applies `work` to all chunks of a range, concurrently within each page.
   private CompletableFuture<Ack> forEachChunk(
-      long position, long end, Function<SpanChunk, CompletableFuture<?>> work) {
+      long position, long end, Function<ChecksummedFileChunk, CompletableFuture<?>> work) {
     var begun = new ArrayList<CompletableFuture<?>>();
     long at = position;
-    for (SpanChunk chunk; at < end && (chunk = cachedChunkAt(at)) != null; at = chunk.end()) {
+    for (ChecksummedFileChunk chunk; at < end && (chunk = cachedChunkAt(at)) != null; at = chunk.end()) {
       begun.add(work.apply(chunk));
     }
     long rest = at;
@@ -87,7 +87,7 @@ public final class FileVersionReader {
         : done.thenCompose(_ -> locate(rest)).thenCompose(_ -> forEachChunk(rest, end, work));
   }
 
-  private CompletableFuture<MemorySegment> read(SpanChunk chunk, int failures) {
+  private CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, int failures) {
     return FileClientContext.recover(
         segments.read(chunk),
         failure ->
@@ -102,7 +102,7 @@ public final class FileVersionReader {
   }
 
   /// A replica that has moved meanwhile is not a defect.
-  private CompletableFuture<List<FileDefect>> check(SpanChunk chunk) {
+  private CompletableFuture<List<DamagedFileRange>> check(ChecksummedFileChunk chunk) {
     return segments
         .check(chunk)
         .thenCompose(defects ->
@@ -115,18 +115,18 @@ public final class FileVersionReader {
 
   /// A master locates spans without confirming its leadership. The preceding request does confirm
   /// it, which redirects this client from a deposed leader.
-  private CompletableFuture<SpanChunk> locateAgain(long position) {
+  private CompletableFuture<ChecksummedFileChunk> locateAgain(long position) {
     return context
-        .callMaster(new FileRequest.GetVersion(version, false))
+        .callMaster(new ClusterFileRequest.GetVersion(version, false))
         .thenCompose(_ -> locate(position));
   }
 
-  private CompletableFuture<SpanChunk> locate(long position) {
+  private CompletableFuture<ChecksummedFileChunk> locate(long position) {
     return context
-        .callMaster(new FileRequest.LocateSpans(version, position))
+        .callMaster(new ClusterFileRequest.LocateSpans(version, position))
         .thenCompose(page -> {
           cachedChunks.clear();
-          SpanChunk.of(page, context.geometry()).forEach(it -> cachedChunks.put(it.position(), it));
+          ChecksummedFileChunk.of(page, context.geometry()).forEach(it -> cachedChunks.put(it.position(), it));
           var chunk = cachedChunkAt(position);
           return chunk != null
               ? completedFuture(chunk)
@@ -135,7 +135,7 @@ public final class FileVersionReader {
         });
   }
 
-  private @Nullable SpanChunk cachedChunkAt(long position) {
+  private @Nullable ChecksummedFileChunk cachedChunkAt(long position) {
     var entry = cachedChunks.floorEntry(position);
     return entry != null && position < entry.getValue().end() ? entry.getValue() : null;
   }

@@ -2,13 +2,13 @@ package io.lumeo.cluster.files;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -17,7 +17,7 @@ import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,28 +46,28 @@ final class OrphanSegmentFinder {
   private record LabeledReplica(
       ReplicaLocation replica, ReplicaReport report, ReplicaLabel label) {}
 
-  private final AdminClient admin;
+  private final ClusterAdminClient admin;
   private final ClusterStatus status;
 
   /// By [ReplicaLabel#group].
   private final Map<String, List<LabeledReplica>> replicasByGroup = new HashMap<>();
 
-  private OrphanSegmentFinder(AdminClient admin) throws IOException {
+  private OrphanSegmentFinder(ClusterAdminClient admin) throws IOException {
     this.admin = admin;
-    status = admin.call(new AdminRequest.GetStatus(false));
+    status = admin.call(new ClusterAdminRequest.GetStatus(false));
   }
 
   /// Reports unreadable candidates in `problems`.
-  static List<OrphanSegment> find(AdminClient admin, RestoreReport report, List<String> problems)
+  static List<OrphanSegment> find(ClusterAdminClient admin, MasterRestoreReport report, List<String> problems)
       throws IOException {
     return new OrphanSegmentFinder(admin).of(report, problems);
   }
 
   /// Fetches the masters' record of a segment.
-  static Optional<FileSegment> findKnown(AdminClient admin, long id) throws IOException {
+  static Optional<FileSegment> findKnown(ClusterAdminClient admin, long id) throws IOException {
     try {
       // A held or sealed segment is never assigned to a writer, so this has no side effect.
-      return Optional.of(admin.call(new FileRequest.BeginAppend(id)));
+      return Optional.of(admin.call(new ClusterFileRequest.BeginAppend(id)));
     } catch (ClusterException e) {
       if (e.code() != ClusterException.Code.LEASE_LOST) {
         throw e;
@@ -76,7 +76,7 @@ final class OrphanSegmentFinder {
     }
   }
 
-  private List<OrphanSegment> of(RestoreReport report, List<String> problems) throws IOException {
+  private List<OrphanSegment> of(MasterRestoreReport report, List<String> problems) throws IOException {
     var all = new ArrayList<OrphanSegment>();
     for (var name : report.heldSegments()) {
       var segment = findKnown(admin, FileSegment.id(name));
@@ -128,14 +128,14 @@ final class OrphanSegmentFinder {
     }
   }
 
-  private boolean mayBeSegment(RestoreReport.OrphanGroup found) {
-    return found.kind() == RestoreReport.OrphanCause.FRAGMENTS
-        || (found.kind() == RestoreReport.OrphanCause.NEW_VOLUME
+  private boolean mayBeSegment(MasterRestoreReport.OrphanGroup found) {
+    return found.kind() == MasterRestoreReport.OrphanCause.FRAGMENTS
+        || (found.kind() == MasterRestoreReport.OrphanCause.NEW_VOLUME
             && found.sizeBytes() == status.geometry().extentBytes());
   }
 
   private List<FileSegment> candidateLayouts(
-      RestoreReport.OrphanGroup found, List<LabeledReplica> group) throws IOException {
+      MasterRestoreReport.OrphanGroup found, List<LabeledReplica> group) throws IOException {
     return switch (found.kind()) {
       case NEW_VOLUME ->
           mayBeSegment(found)
@@ -152,7 +152,7 @@ final class OrphanSegmentFinder {
     long first = group.stream().mapToLong(OrphanSegmentFinder::firstPid).max().orElseThrow();
     var last = group.stream().filter(it -> firstPid(it) == first).toList();
     int blocks = (int) (last.getFirst().label().sizeBytes() / status.geometry().blockBytes());
-    return admin.call(new FileRequest.ListRules()).rules().stream()
+    return admin.call(new ClusterFileRequest.ListRules()).rules().stream()
         .map(rule -> rule.redundancy().erasureCoding())
         .filter(Objects::nonNull)
         .map(erasureCoding ->
@@ -187,7 +187,7 @@ final class OrphanSegmentFinder {
   }
 
   /// It has no replica if the group has none of this slot.
-  private static ExtentSlot newest(int slot, List<LabeledReplica> group) {
+  private static ExtentMapEntry newest(int slot, List<LabeledReplica> group) {
     var all = group.stream().filter(it -> it.label().slot() == slot).toList();
     var newest =
         all.stream()
@@ -200,7 +200,7 @@ final class OrphanSegmentFinder {
             .filter(it -> it.report().pid() == pid && it.report().generation() == generation)
             .map(LabeledReplica::replica)
             .toList();
-    return new ExtentSlot(slot, pid, generation, false, replicas);
+    return new ExtentMapEntry(slot, pid, generation, false, replicas);
   }
 
   private OrphanSegment toOrphanSegment(String id, long key, FileSegment segment)
@@ -210,7 +210,7 @@ final class OrphanSegmentFinder {
     return new OrphanSegment(id, key, segment, blocks * status.geometry().blockBytes());
   }
 
-  private int writtenBlocks(String id, ExtentSlot slot) throws IOException {
+  private int writtenBlocks(String id, ExtentMapEntry slot) throws IOException {
     var replica =
         slot.current().stream()
             .filter(it -> !it.down())

@@ -3,8 +3,8 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.foreign.MemorySegment;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// [FileSpan#maxBytes] per call, and never modified.
 public final class PendingUpload {
   private final FileClientContext context;
-  private final Function<RedundancyPolicy, SegmentWriter> writers;
+  private final Function<RedundancyPolicy, FileSegmentWriter> writers;
   private final long id;
   private CompletableFuture<Ack> lastWritten = completedFuture(Ack.OK);
   private CompletableFuture<?> lastCommitted = completedFuture(Ack.OK);
@@ -38,14 +38,14 @@ public final class PendingUpload {
   private boolean begun;
   private boolean ended;
 
-  PendingUpload(FileClientContext context, Function<RedundancyPolicy, SegmentWriter> writers) {
+  PendingUpload(FileClientContext context, Function<RedundancyPolicy, FileSegmentWriter> writers) {
     this.context = context;
     this.writers = writers;
     this.id = context.uniqueNumber();
   }
 
   /// Appends at least one byte. After a failure the upload must be discarded.
-  public CompletableFuture<FileRequest.ChangeReply> append(
+  public CompletableFuture<ClusterFileRequest.ChangeReply> append(
       MemorySegment bytes, RedundancyPolicy redundancy) {
     if (!begun) {
       begun = true;
@@ -58,28 +58,28 @@ public final class PendingUpload {
         _ -> null,
         written -> {
           locations.put(index, written.span());
-          return new FileChange.AppendSpan(id, index, written);
+          return new ClusterFileChange.AppendSpan(id, index, written);
         });
   }
 
   /// Appends the last bytes, if any, and commits the change that publishes the data. After a
   /// failure the upload must be discarded.
-  public CompletableFuture<FileRequest.ChangeReply> finish(
+  public CompletableFuture<ClusterFileRequest.ChangeReply> finish(
       MemorySegment bytes,
       RedundancyPolicy redundancy,
       String etag,
-      Function<FileChange.UploadContent, FileChange> change) {
-    return finish(bytes, redundancy, etag, UploadTarget.NONE, change);
+      Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
+    return finish(bytes, redundancy, etag, UploadedFileOrPart.NONE, change);
   }
 
   /// Finishes the upload and records `name` in the last span's header.
-  CompletableFuture<FileRequest.ChangeReply> finish(
+  CompletableFuture<ClusterFileRequest.ChangeReply> finish(
       MemorySegment bytes,
       RedundancyPolicy redundancy,
       String etag,
-      UploadTarget name,
-      Function<FileChange.UploadContent, FileChange> change) {
-    boolean named = !name.equals(UploadTarget.NONE);
+      UploadedFileOrPart name,
+      Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
+    boolean named = !name.equals(UploadedFileOrPart.NONE);
     if (named) {
       // The header lists the other spans, whose locations are known once they are committed.
       lastWritten = lastCommitted.thenApply(_ -> Ack.OK);
@@ -87,12 +87,12 @@ public final class PendingUpload {
     var changed =
         bytes.byteSize() == 0
             ? lastCommitted.thenCompose(_ ->
-                context.change(change.apply(new FileChange.UploadContent(id, spans, null, etag))))
+                context.change(change.apply(new ClusterFileChange.UploadContent(id, spans, null, etag))))
             : store(
                 bytes,
                 redundancy,
                 checksums -> named ? header(name, etag, (int) bytes.byteSize(), checksums) : null,
-                written -> change.apply(new FileChange.UploadContent(id, spans, written, etag)));
+                written -> change.apply(new ClusterFileChange.UploadContent(id, spans, written, etag)));
     return FileClientContext.andFinally(changed, () -> ended = true);
   }
 
@@ -101,25 +101,25 @@ public final class PendingUpload {
   public CompletableFuture<Ack> discard() {
     ended = true;
     return begun
-        ? context.change(new FileChange.DiscardPendingUpload(id)).thenApply(_ -> Ack.OK)
+        ? context.change(new ClusterFileChange.DiscardPendingUpload(id)).thenApply(_ -> Ack.OK)
         : completedFuture(Ack.OK);
   }
 
-  private SpanHeader header(
-      UploadTarget name, String etag, int lengthBytes, List<Integer> checksums) {
+  private FileSpanHeader header(
+      UploadedFileOrPart name, String etag, int lengthBytes, List<Integer> checksums) {
     var all = new ArrayList<>(locations.values());
     all.add(new FileSpan(0, 0, lengthBytes, checksums));
-    return new SpanHeader(context.loop().now(), name, etag, all);
+    return new FileSpanHeader(context.loop().now(), name, etag, all);
   }
 
-  private CompletableFuture<FileRequest.ChangeReply> store(
+  private CompletableFuture<ClusterFileRequest.ChangeReply> store(
       MemorySegment bytes,
       RedundancyPolicy redundancy,
-      Function<List<Integer>, @Nullable SpanHeader> header,
-      Function<FileChange.WrittenSpan, FileChange> change) {
-    var checksums = SpanChecksums.of(bytes, context.geometry());
+      Function<List<Integer>, @Nullable FileSpanHeader> header,
+      Function<ClusterFileChange.WrittenSpan, ClusterFileChange> change) {
+    var checksums = FileSpanChecksums.of(bytes, context.geometry());
     var written = new CompletableFuture<Ack>();
-    var order = new SegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
+    var order = new FileSegmentWriter.CommitOrder(lastCommitted, () -> written.complete(Ack.OK));
     var committed =
         lastWritten.thenCompose(_ ->
             writers
@@ -143,7 +143,7 @@ public final class PendingUpload {
             () -> {
               if (!ended) {
                 context.ignoreResult(
-                    context.callMaster(new FileRequest.RenewPendingUploads(List.of(id))));
+                    context.callMaster(new ClusterFileRequest.RenewPendingUploads(List.of(id))));
                 scheduleRenewal();
               }
             });

@@ -2,7 +2,7 @@ package io.lumeo.cluster.files;
 
 import java.time.Instant;
 
-/// The result of a [FileRecovery] for one file.
+/// The result of a [ClusterFileRecovery] for one file.
 ///
 /// @param path the original path
 /// @param uploadedAt the time by the uploader's clock

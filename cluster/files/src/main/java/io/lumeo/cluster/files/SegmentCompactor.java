@@ -7,9 +7,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -27,13 +27,13 @@ final class SegmentCompactor {
   private static final Logger LOG = System.getLogger(SegmentCompactor.class.getName());
 
   private final FileClientContext context;
-  private final SegmentReader reader;
-  private final Function<RedundancyPolicy, SegmentWriter> writers;
+  private final FileSegmentReader reader;
+  private final Function<RedundancyPolicy, FileSegmentWriter> writers;
 
   SegmentCompactor(
       FileClientContext context,
-      SegmentReader reader,
-      Function<RedundancyPolicy, SegmentWriter> writers) {
+      FileSegmentReader reader,
+      Function<RedundancyPolicy, FileSegmentWriter> writers) {
     this.context = context;
     this.reader = reader;
     this.writers = writers;
@@ -42,7 +42,7 @@ final class SegmentCompactor {
   /// Compacts one sparse segment. Returns false if there is none.
   CompletableFuture<Boolean> compactOne() {
     return context
-        .callMaster(new FileRequest.ClaimSparseSegment())
+        .callMaster(new ClusterFileRequest.ClaimSparseSegment())
         .thenCompose(taken -> {
           var result = new CompletableFuture<Boolean>();
           if (taken.segment() == 0) {
@@ -65,7 +65,7 @@ final class SegmentCompactor {
   private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
     var moved =
         context
-            .callMaster(new FileRequest.ListSpans(segment, fromOffset))
+            .callMaster(new ClusterFileRequest.ListSpans(segment, fromOffset))
             .thenCompose(this::moveBatch);
     context
         .loop()
@@ -83,7 +83,7 @@ final class SegmentCompactor {
 
   /// Moves about one full span's worth of bytes concurrently. Returns the next offset, or 0 if
   /// there were no spans.
-  private CompletableFuture<Integer> moveBatch(FileRequest.SpanPage page) {
+  private CompletableFuture<Integer> moveBatch(ClusterFileRequest.SpanPage page) {
     var moves = new ArrayList<CompletableFuture<Ack>>();
     int bytes = 0;
     int next = 0;
@@ -99,9 +99,9 @@ final class SegmentCompactor {
     return FileClientContext.all(moves).thenApply(_ -> after);
   }
 
-  private CompletableFuture<Ack> move(FileRequest.SpanPage page, FileSpan span) {
+  private CompletableFuture<Ack> move(ClusterFileRequest.SpanPage page, FileSpan span) {
     var copy = MemorySegment.ofArray(new byte[span.lengthBytes()]);
-    var chunks = SpanChunk.of(page, span, 0, context.geometry());
+    var chunks = ChecksummedFileChunk.of(page, span, 0, context.geometry());
     var reads =
         chunks.stream()
             .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
@@ -115,17 +115,17 @@ final class SegmentCompactor {
                 writer.store(
                     copy,
                     span.checksums(),
-                    SegmentWriter.CommitOrder.UNORDERED,
+                    FileSegmentWriter.CommitOrder.UNORDERED,
                     header.orElse(null),
-                    to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
+                    to -> new ClusterFileChange.MoveSpan(span.segment(), span.offset(), to)));
     return FileClientContext.recover(moved.thenApply(_ -> Ack.OK), cause -> skip(span, cause));
   }
 
   /// A span keeps its named header, unless that would immediately make the next segment sparse.
-  private CompletableFuture<Optional<SpanHeader>> readHeader(FileSpan span, FileSegment segment) {
+  private CompletableFuture<Optional<FileSpanHeader>> readHeader(FileSpan span, FileSegment segment) {
     var geometry = context.geometry();
     int end = span.offset();
-    if (!SpanHeader.isEnabled(geometry) || end < SpanHeader.HEAD_BYTES + SpanHeader.TAIL_BYTES) {
+    if (!FileSpanHeader.isEnabled(geometry) || end < FileSpanHeader.HEAD_BYTES + FileSpanHeader.TAIL_BYTES) {
       return completedFuture(Optional.empty());
     }
     int maxBytes =
@@ -133,18 +133,18 @@ final class SegmentCompactor {
             FileSpan.headerBytes(geometry) + span.lengthBytes() / 2, FileSpan.chunkBytes(geometry));
     long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
     return reader
-        .read(SpanChunk.unverified(segment, end - SpanHeader.TAIL_BYTES, Integer.BYTES))
+        .read(ChecksummedFileChunk.unverified(segment, end - FileSpanHeader.TAIL_BYTES, Integer.BYTES))
         .thenCompose(tail -> {
           int length = tail.asByteBuffer().getInt();
-          return length < SpanHeader.HEAD_BYTES || length > Math.min(end, maxBytes)
+          return length < FileSpanHeader.HEAD_BYTES || length > Math.min(end, maxBytes)
               ? completedFuture(Optional.empty())
               : reader
-                  .read(SpanChunk.unverified(segment, end - length, length))
+                  .read(ChecksummedFileChunk.unverified(segment, end - length, length))
                   .thenApply(bytes ->
-                      SpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
-                          .filter(header -> !header.name().equals(UploadTarget.NONE))
+                      FileSpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
+                          .filter(header -> !header.name().equals(UploadedFileOrPart.NONE))
                           .map(it ->
-                              new SpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
+                              new FileSpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
         });
   }
 

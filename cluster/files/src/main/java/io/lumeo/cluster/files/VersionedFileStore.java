@@ -1,9 +1,9 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public interface VersionedFileStore {
   /// Lists one page of files.
   ///
   /// @throws IOException if no leader responds
-  FilePage list(FileQuery query) throws IOException;
+  FileListingPage list(FileListingQuery query) throws IOException;
 
   /// Copies a version to `path` without copying its data.
   ///
@@ -155,25 +155,25 @@ public interface VersionedFileStore {
   /// The directory rules, sorted by prefix; the first has the empty prefix.
   ///
   /// @throws IOException if no leader responds
-  List<DirectoryRule> rules() throws IOException;
+  List<DirectoryStorageRule> rules() throws IOException;
 
   /// Creates or replaces a directory rule.
   ///
   /// @throws IOException `DENIED` on a gateway, or if no leader responds
-  void setRule(DirectoryRule rule) throws IOException;
+  void setRule(DirectoryStorageRule rule) throws IOException;
 
   /// Removes a directory rule.
   ///
   /// @throws IOException `DENIED` on a gateway, or if no leader responds
   void removeRule(String prefix) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.files.FileChange.EnableVersioning].
+  /// As [io.lumeo.cluster.protocol.files.ClusterFileChange.EnableVersioning].
   ///
   /// @return an id above those of all earlier versions, and below those of all later ones
   /// @throws IOException if the request is rejected or no leader responds
   long enableVersioning(String bucket) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.files.FileChange.EndVersioning].
+  /// As [io.lumeo.cluster.protocol.files.ClusterFileChange.EndVersioning].
   ///
   /// @throws IOException if the request is rejected or no leader responds
   void endVersioning(String bucket) throws IOException;

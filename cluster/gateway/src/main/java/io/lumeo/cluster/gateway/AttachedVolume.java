@@ -35,7 +35,7 @@ public final class AttachedVolume {
 
   private final GatewayContext context;
   private final GatewayLease lease;
-  private final VolumeSlotCache table;
+  private final VolumeExtentMapCache table;
   private final SortedMap<Integer, ExtentWriter> writers = new TreeMap<>();
   private final VolumeReader reader;
   private final WriteAdmissionController admission;
@@ -53,7 +53,7 @@ public final class AttachedVolume {
       Function<VolumeLease, MasterRequest.AcquireLease> resumption) {
     this.context = context;
     this.lease = new GatewayLease(context, granted, resumption);
-    this.table = new VolumeSlotCache(context, lease);
+    this.table = new VolumeExtentMapCache(context, lease);
     this.reader = new VolumeReader(context, lease, table, writers);
     this.admission = new WriteAdmissionController(context, memory, new AdmissionTarget());
     this.readOnly = granted.readOnly();

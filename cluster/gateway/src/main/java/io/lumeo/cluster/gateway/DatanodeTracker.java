@@ -3,7 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class DatanodeTracker {
 
   /// Orders replicas for reading: responsive ones first, then local ones. Ties rotate by pid, which
   /// spreads a volume's reads over all datanodes.
-  List<ReplicaLocation> readOrder(ExtentSlot slot) {
+  List<ReplicaLocation> readOrder(ExtentMapEntry slot) {
     var replicas = new ArrayList<>(slot.current());
     Collections.rotate(replicas, Long.hashCode(slot.pid()));
     replicas.sort(Comparator.comparingInt(this::distance));
@@ -60,13 +60,13 @@ final class DatanodeTracker {
     return windows.computeIfAbsent(replica.node(), _ -> new FlowControlWindow(windowBytes));
   }
 
-  boolean isThrottled(ExtentSlot slot) {
+  boolean isThrottled(ExtentMapEntry slot) {
     return !throttled.isEmpty()
         && slot.current().stream().anyMatch(replica -> throttled.contains(replica.node()));
   }
 
   /// Whether every replica is on a datanode with `wal_sync_mode: async`.
-  boolean areAllAsync(ExtentSlot slot) {
+  boolean areAllAsync(ExtentMapEntry slot) {
     return !asyncWal.isEmpty()
         && !slot.current().isEmpty()
         && slot.current().stream().allMatch(replica -> asyncWal.contains(replica.node()));

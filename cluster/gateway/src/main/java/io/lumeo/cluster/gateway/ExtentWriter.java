@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -44,7 +44,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
 
   private final GatewayContext context;
   private final GatewayLease lease;
-  private final VolumeSlotCache table;
+  private final VolumeExtentMapCache table;
   private final int index;
 
   /// Changes that no replica has been sent yet.
@@ -62,7 +62,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   /// The number of heartbeats until another relocation may be requested.
   private int relocationCooldownBeats;
 
-  ExtentWriter(GatewayContext context, GatewayLease lease, VolumeSlotCache table, int index) {
+  ExtentWriter(GatewayContext context, GatewayLease lease, VolumeExtentMapCache table, int index) {
     this.context = context;
     this.lease = lease;
     this.table = table;
@@ -104,7 +104,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   }
 
   /// The slot being written, which may be older than the table's.
-  ExtentSlot slot() {
+  ExtentMapEntry slot() {
     return session == null ? table.slot(index) : session.slot();
   }
 
@@ -210,7 +210,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   private void reopen(List<String> failed, int attempts) {
     phase = Phase.OPENING;
     long seen = slot().generation();
-    Function<VolumeLease, MasterRequest<ExtentSlot>> request =
+    Function<VolumeLease, MasterRequest<ExtentMapEntry>> request =
         id -> new MasterRequest.OpenSlot(id, index, seen, failed);
     if (attempts == 0) {
       open(request, 0);
@@ -268,7 +268,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   }
 
   /// Retries forever: an attempt that appeared to fail may still open the extent.
-  private void open(Function<VolumeLease, MasterRequest<ExtentSlot>> request, int attempts) {
+  private void open(Function<VolumeLease, MasterRequest<ExtentMapEntry>> request, int attempts) {
     if (lease.hasEnded()) {
       return;
     }
@@ -294,7 +294,7 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
             });
   }
 
-  private void onOpened(ExtentSlot slot) {
+  private void onOpened(ExtentMapEntry slot) {
     if (lease.hasEnded()) {
       return;
     }

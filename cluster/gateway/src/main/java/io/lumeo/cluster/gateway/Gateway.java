@@ -1,7 +1,7 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -335,7 +335,7 @@ public final class Gateway implements RpcHandler {
   private CompletableFuture<List<VolumeInfo>> list(
       boolean stale, @Nullable String after, List<VolumeInfo> found) {
     return context.then(
-        context.callMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
+        context.callMaster(new ClusterAdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
         page -> {
           page.volumes().stream()
               .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))

@@ -3,7 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger.Level;
@@ -167,7 +167,7 @@ final class GatewayLease {
   }
 
   /// Closes an extent, in one request with others that wait. Fails only if the lease ends.
-  CompletableFuture<Ack> close(ExtentSlot slot) {
+  CompletableFuture<Ack> close(ExtentMapEntry slot) {
     var closed = new CompletableFuture<Ack>();
     closing.add(
         new PendingClose(

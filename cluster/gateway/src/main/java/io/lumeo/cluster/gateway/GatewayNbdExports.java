@@ -6,13 +6,13 @@ import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeRef;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/// The volumes and snapshots of a cluster as NBD exports, each by its [ExportNameResolver].
+/// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
 /// All connections to a volume share one attachment, so a flush on any covers them all. A client of
 /// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
@@ -57,7 +57,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
       // It may be VOLUME@SNAPSHOT. If not, the second attempt reports the same error.
     }
     var names =
-        new ExportNameResolver(
+        new NbdExportNameResolver(
             GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
     return gateway.attach(names.find(name).map(VolumeRef::uuid).orElse(name));
   }

@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ final class GatewayWriteSession {
   }
 
   private final GatewayContext context;
-  private final ExtentSlot slot;
+  private final ExtentMapEntry slot;
   private final Listener listener;
   private final List<ReplicaProgress> links;
 
@@ -83,7 +83,7 @@ final class GatewayWriteSession {
 
   /// Begins a session by sending the changes that an earlier one has left unflushed.
   GatewayWriteSession(
-      GatewayContext context, ExtentSlot slot, List<PendingWrite> replay, Listener listener) {
+      GatewayContext context, ExtentMapEntry slot, List<PendingWrite> replay, Listener listener) {
     this.context = context;
     this.slot = slot;
     this.listener = listener;
@@ -96,7 +96,7 @@ final class GatewayWriteSession {
     replay.forEach(this::send);
   }
 
-  ExtentSlot slot() {
+  ExtentMapEntry slot() {
     return slot;
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;
 
@@ -57,7 +57,7 @@ final class PendingWrite {
     return punches() ? 0 : piece.lengthBytes();
   }
 
-  DatanodeRequest.Mutation toRequest(ExtentSlot slot, long sequence, boolean mayFlush) {
+  DatanodeRequest.Mutation toRequest(ExtentMapEntry slot, long sequence, boolean mayFlush) {
     return switch (content) {
       case Bytes(var data, var through) ->
           new DatanodeRequest.Write(

@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -27,19 +27,19 @@ final class VolumeReader {
   /// A replica request, with the reply to use for an extent that was never written.
   private record ReplicaQuery<R extends Record>(
       ExtentRange piece,
-      BiFunction<ExtentSlot, Long, ClusterRequest<R>> request,
+      BiFunction<ExtentMapEntry, Long, ClusterRequest<R>> request,
       Supplier<R> unwrittenReply) {}
 
   private final GatewayContext context;
   private final GatewayLease lease;
-  private final VolumeSlotCache table;
+  private final VolumeExtentMapCache table;
   private final Map<Integer, ExtentWriter> writers;
   private final FlowControlWindow window = new FlowControlWindow(WINDOW_BYTES);
 
   VolumeReader(
       GatewayContext context,
       GatewayLease lease,
-      VolumeSlotCache table,
+      VolumeExtentMapCache table,
       Map<Integer, ExtentWriter> writers) {
     this.context = context;
     this.lease = lease;
@@ -231,7 +231,7 @@ final class VolumeReader {
             });
   }
 
-  private ClusterException unreadable(ExtentSlot slot, ClusterException failure) {
+  private ClusterException unreadable(ExtentMapEntry slot, ClusterException failure) {
     return new ClusterException(
         failure.code(),
         "no replica of extent %d of %s can be read (%s)"

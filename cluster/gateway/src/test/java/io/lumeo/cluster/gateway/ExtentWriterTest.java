@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.testing.ScriptedNetwork;
@@ -35,7 +35,7 @@ class ExtentWriterTest {
             _ -> {
               throw new AssertionError("the lease does not expire");
             });
-    var table = new VolumeSlotCache(gateway.context, lease);
+    var table = new VolumeExtentMapCache(gateway.context, lease);
     var loaded = table.load(4096);
     network.next().answer(new MasterRequest.SlotPage(List.of(slot(0, 2))));
     assertThat(loaded).isCompleted();
@@ -104,7 +104,7 @@ class ExtentWriterTest {
     }
   }
 
-  private static ExtentSlot slot(long generation, int replicas) {
-    return new ExtentSlot(0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
+  private static ExtentMapEntry slot(long generation, int replicas) {
+    return new ExtentMapEntry(0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class HedgedReplicaReadTest {
   }
 
   private String preferred() {
-    var slot = new ExtentSlot(0, 1, 1, false, GatewayFixture.REPLICAS);
+    var slot = new ExtentMapEntry(0, 1, 1, false, GatewayFixture.REPLICAS);
     return gateway.context.datanodes().readOrder(slot).getFirst().node();
   }
 }

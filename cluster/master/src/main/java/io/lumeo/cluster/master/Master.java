@@ -7,26 +7,26 @@ import io.lumeo.cluster.master.leader.AdminRequestHandler;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
 import io.lumeo.cluster.master.leader.LeaderRole;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.MovingAverage;
 import io.lumeo.cluster.master.leader.SafeModeLeaderRole;
-import io.lumeo.cluster.master.membership.EnrollmentService;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.restore.RestoreLeaderRole;
-import io.lumeo.cluster.metadata.HistoryMarkerStore;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.RollbackMarkerStore;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster master. As the leader, it handles requests through a
-/// [io.lumeo.cluster.master.leader.ActiveLeader]. As a follower, it redirects clients to the leader
+/// [io.lumeo.cluster.master.leader.ClusterActiveLeader]. As a follower, it redirects clients to the leader
 /// and serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
@@ -57,7 +57,7 @@ public final class Master implements RpcHandler {
       String clusterUuid,
       ClusterTimeouts timings,
       Supplier<ProtocolVersion> minMasterVersion,
-      Function<MetadataCommand, ProtocolVersion> requiredVersion) {}
+      Function<ClusterMetadataCommand, ProtocolVersion> requiredVersion) {}
 
   /// A snapshot of a master's metrics.
   ///
@@ -84,7 +84,7 @@ public final class Master implements RpcHandler {
   private final Map<Long, CompletableFuture<?>> pendingReplies = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
   private @Nullable LeaderRole leader;
-  private @Nullable MetadataBackup backup;
+  private @Nullable MasterMetadataBackup backup;
 
   /// Whether a leader has served since this process started. A running process does not lose state,
   /// so this one need not wait for the datanodes when it takes over.
@@ -114,7 +114,7 @@ public final class Master implements RpcHandler {
 
   /// Sets a backup to restore if this master becomes the leader with an empty state. Call before
   /// [#start].
-  public void restoreFrom(MetadataBackup source) {
+  public void restoreFrom(MasterMetadataBackup source) {
     backup = source;
   }
 
@@ -144,8 +144,8 @@ public final class Master implements RpcHandler {
   /// follower, and with `DENIED` if the token is unknown, used, expired or for another role.
   public CompletableFuture<EnrolledPeer> redeemToken(
       String secretHash, PeerIdentity node, String keyHash) {
-    var command = new MetadataCommand.RedeemToken(secretHash, node, keyHash, loop.now());
-    return dispatch(it -> new EnrollmentService(it.term()).redeem(command))
+    var command = new ClusterMetadataCommand.RedeemToken(secretHash, node, keyHash, loop.now());
+    return dispatch(it -> new NodeEnrollmentService(it.term()).redeem(command))
         .thenApply(EnrolledPeer.class::cast);
   }
 
@@ -183,17 +183,17 @@ public final class Master implements RpcHandler {
       return failedFuture(failure);
     }
     return switch (request) {
-      case AdminRequest.ListVolumes list when list.stale() ->
+      case ClusterAdminRequest.ListVolumes list when list.stale() ->
           completedFuture(AdminRequestHandler.volumes(state, list, true));
-      case AdminRequest.GetStatus status when status.stale() ->
+      case ClusterAdminRequest.GetStatus status when status.stale() ->
           completedFuture(new ClusterStatusBuilder(settings, state, log.status()).buildStale());
-      case FileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
+      case ClusterFileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
         var page = state.files().list(list.query());
-        yield completedFuture(new FilePage(page.files(), page.directories(), page.next(), true));
+        yield completedFuture(new FileListingPage(page.files(), page.directories(), page.next(), true));
       }
-      case FileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
+      case ClusterFileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
           completedFuture(
-              new FileRequest.VersionReply(state.files().version(get.id()).orElse(null), true));
+              new ClusterFileRequest.VersionReply(state.files().version(get.id()).orElse(null), true));
       default -> failedFuture(failure);
     };
   }
@@ -238,7 +238,7 @@ public final class Master implements RpcHandler {
           leaderEpoch -> {
             if (term == leading && leader == null) {
               var newTerm =
-                  new LeaderTerm(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
+                  new LeaderTermContext(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
 
               leader =
                   isRestoring()
@@ -268,7 +268,7 @@ public final class Master implements RpcHandler {
 
   /// Returns the datanode that revealed a rollback of the masters, if any.
   public Optional<String> rollbackWitness() {
-    return new HistoryMarkerStore(machine.state()).witness();
+    return new RollbackMarkerStore(machine.state()).witness();
   }
 
   /// Checks whether the leader is serving by sending a file request, which fails otherwise.
@@ -283,7 +283,7 @@ public final class Master implements RpcHandler {
         loop.onComplete(
             network.call(
                 member.address(),
-                new FileRequest.GetProperty(HistoryMarkerStore.WITNESS_KEY),
+                new ClusterFileRequest.GetProperty(RollbackMarkerStore.WITNESS_KEY),
                 settings.timings().replica()),
             _ -> confirmed = true,
             failure -> LOG.log(Level.DEBUG, "the leader is not serving yet", failure));

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -37,18 +37,18 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return state;
   }
 
-  /// Returns the new leader epoch for an empty entry, and an [MetadataCommandResult] for any other.
+  /// Returns the new leader epoch for an empty entry, and an [ClusterMetadataCommandResult] for any other.
   @Override
   public Object apply(byte[] entry) {
     if (entry.length == Long.BYTES) {
       return ++leaderEpoch;
     }
     if (ByteBuffer.wrap(entry).getLong() != leaderEpoch) {
-      return new MetadataCommandResult.Rejected(
+      return new ClusterMetadataCommandResult.Rejected(
           Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
     }
     return state.apply(
-        MetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+        ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
   }
 
   @Override
@@ -78,8 +78,8 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return new byte[Long.BYTES];
   }
 
-  public static byte[] encodeEntry(long leaderEpoch, MetadataCommand command) {
-    var bytes = MetadataCommandCodec.encode(command);
+  public static byte[] encodeEntry(long leaderEpoch, ClusterMetadataCommand command) {
+    var bytes = ClusterMetadataCommandCodec.encode(command);
     return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(leaderEpoch).put(bytes).array();
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.cluster.master;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -38,7 +38,7 @@ public final class MasterFixture {
   private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
   public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
   public final SimulatedReplicatedLog log;
-  public final LeaderTerm term;
+  public final LeaderTermContext term;
 
   /// The history that the datanodes report.
   public DatanodeRequest.HistoryReply history = new DatanodeRequest.HistoryReply(1, 0, 0);
@@ -61,9 +61,9 @@ public final class MasterFixture {
             "cluster",
             ClusterTimeouts.STANDARD,
             () -> ProtocolVersion.CURRENT,
-            MetadataCommandCodec::requiredVersion);
+            ClusterMetadataCommandCodec::requiredVersion);
     term =
-        new LeaderTerm(
+        new LeaderTermContext(
             loop,
             network.from("m", new PeerIdentity(PeerIdentity.Role.MASTER, "m"), loop),
             raft,
@@ -72,11 +72,11 @@ public final class MasterFixture {
             tenure);
     for (var node : List.of("a", "b", "c")) {
       network.listen(node, loop, (_, request) -> answer(node, request));
-      await(term.commit(new MetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
+      await(term.commit(new ClusterMetadataCommand.ReportDatanode(status(node, 1), 0, List.of())));
     }
     var options = new ClusterVolumeChange.Options(3, 2, false, null, false);
     var create = new ClusterVolumeChange.Create("v", "v", 1 << 20, options, new TreeSet<>());
-    await(term.commit(new MetadataCommand.ChangeVolumes("create", create, Instant.EPOCH)));
+    await(term.commit(new ClusterMetadataCommand.ChangeVolumes("create", create, Instant.EPOCH)));
   }
 
   public static DatanodeStatus status(String node, long incarnation) {

@@ -3,8 +3,8 @@ package io.lumeo.cluster.master;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.io.ByteArrayInputStream;
@@ -17,17 +17,17 @@ class MasterStateMachineTest {
 
   @Test
   void rejectsProposalsOfEarlierLeaderEvenAfterRestart() throws IOException {
-    var command = new MetadataCommand.SetRepair(true, 0);
+    var command = new ClusterMetadataCommand.SetRepair(true, 0);
     long earlier = (Long) machine.apply(MasterStateMachine.emptyEntry());
     long later = (Long) machine.apply(MasterStateMachine.emptyEntry());
     var restarted = new MasterStateMachine(ExtentGeometry.STANDARD);
     restarted.load(new ByteArrayInputStream(saved()));
 
     assertThat(restarted.apply(MasterStateMachine.encodeEntry(earlier, command)))
-        .isInstanceOf(MetadataCommandResult.Rejected.class);
+        .isInstanceOf(ClusterMetadataCommandResult.Rejected.class);
     assertThat(restarted.state().isRebalancing()).isFalse();
     assertThat(restarted.apply(MasterStateMachine.encodeEntry(later, command)))
-        .isInstanceOf(MetadataCommandResult.Applied.class);
+        .isInstanceOf(ClusterMetadataCommandResult.Applied.class);
   }
 
   @Test

@@ -1,34 +1,34 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.metadata.codec.MetadataSnapshotCodec;
+import io.lumeo.cluster.metadata.codec.MasterStateSnapshotCodec;
 import io.lumeo.cluster.metadata.placement.RebalancePlanner;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
 import io.lumeo.cluster.metadata.restore.LostExtentHandler;
 import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
 import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
-import io.lumeo.cluster.metadata.rules.MetadataCommandDispatcher;
+import io.lumeo.cluster.metadata.rules.ClusterMetadataCommandDispatcher;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
 import io.lumeo.cluster.metadata.space.SpaceImpactEstimator;
-import io.lumeo.cluster.metadata.space.SpaceScanner;
-import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.space.ClusterSpaceScanner;
+import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentIdSet;
-import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import java.io.IOException;
@@ -52,15 +52,15 @@ import org.jspecify.annotations.Nullable;
 /// pid, volumes by uuid, datanodes by id. Unless noted, they do not scan all extents. Lists for an
 /// unknown volume or datanode are empty. Not thread-safe.
 public final class ClusterState {
-  private MetadataTables tables;
+  private ClusterMetadataTables tables;
 
   public ClusterState(ExtentGeometry geometry) {
-    tables = new MetadataTables(geometry);
+    tables = new ClusterMetadataTables(geometry);
   }
 
   /// Applies a command or refuses it.
-  public MetadataCommandResult apply(MetadataCommand command) {
-    var outcome = new MetadataCommandDispatcher(tables).apply(command);
+  public ClusterMetadataCommandResult apply(ClusterMetadataCommand command) {
+    var outcome = new ClusterMetadataCommandDispatcher(tables).apply(command);
     tables = Objects.requireNonNullElse(tables.backups.replacement, tables);
     return outcome;
   }
@@ -69,7 +69,7 @@ public final class ClusterState {
   ///
   /// @throws IOException if the stream cannot be written
   public void save(OutputStream out) throws IOException {
-    MetadataSnapshotCodec.write(tables, out);
+    MasterStateSnapshotCodec.write(tables, out);
   }
 
   /// Replaces the state with a snapshot. On failure the state is unchanged.
@@ -77,12 +77,12 @@ public final class ClusterState {
   /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
   ///   `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
-    tables = MetadataSnapshotCodec.read(tables.geometry, in);
+    tables = MasterStateSnapshotCodec.read(tables.geometry, in);
   }
 
   /// Checks the entire state and returns the violated invariants; empty unless there is a bug.
   public List<String> invariantViolations() {
-    return new MetadataInvariantChecker(tables).violations();
+    return new ClusterMetadataInvariantChecker(tables).violations();
   }
 
   public ExtentGeometry geometry() {
@@ -124,22 +124,22 @@ public final class ClusterState {
     return tables.volumes.size();
   }
 
-  /// Returns the number of [MetadataCommand.ChangeVolumes] applied so far.
+  /// Returns the number of [ClusterMetadataCommand.ChangeVolumes] applied so far.
   public long volumeChangeCount() {
     return tables.volumeChangeCount;
   }
 
   /// Returns the slots of a volume's extent table, starting at `first`.
-  public List<ExtentSlot> slots(String uuid, int first, int limit) {
+  public List<ExtentMapEntry> slots(String uuid, int first, int limit) {
     return page(uuid, first, limit, mapper()::slot);
   }
 
   /// Like [#slots], with details for display.
-  public List<AdminRequest.ExtentInfo> extentInfos(String uuid, int first, int limit) {
+  public List<ClusterAdminRequest.ExtentInfo> extentInfos(String uuid, int first, int limit) {
     return page(uuid, first, limit, mapper()::extentInfo);
   }
 
-  public Optional<ExtentSlot> slot(String uuid, int index) {
+  public Optional<ExtentMapEntry> slot(String uuid, int index) {
     return slots(uuid, index, 1).stream().findFirst();
   }
 
@@ -271,7 +271,7 @@ public final class ClusterState {
   }
 
   /// Returns a volume's unreadable extents in slot order; see [#unreadableVolumes].
-  public List<AdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> missingPids) {
+  public List<ClusterAdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> missingPids) {
     var row = tables.volumes.get(uuid);
     return row == null
         ? List.of()
@@ -346,7 +346,7 @@ public final class ClusterState {
   ///
   /// @return the revocation count for the node's certificate
   /// @throws ClusterException `DENIED` if the command would be rejected
-  public int checkToken(MetadataCommand.RedeemToken command) throws ClusterException {
+  public int checkToken(ClusterMetadataCommand.RedeemToken command) throws ClusterException {
     new MembershipCommandHandler(tables).validateToken(command);
     return tables.enrolled.getOrDefault(command.node(), 0);
   }
@@ -393,12 +393,12 @@ public final class ClusterState {
     return row == null ? 0 : row.space.reservedBytes();
   }
 
-  /// Whether a [MetadataCommand.ScanSpace] might change anything.
+  /// Whether a [ClusterMetadataCommand.ScanSpace] might change anything.
   public boolean isScanDue() {
-    return new SpaceScanner(tables).isDue();
+    return new ClusterSpaceScanner(tables).isDue();
   }
 
-  /// Whether the last [MetadataCommand.ScanSpace] reached its work limit and must be continued.
+  /// Whether the last [ClusterMetadataCommand.ScanSpace] reached its work limit and must be continued.
   public boolean isScanUnfinished() {
     return tables.scanUnfinished;
   }
@@ -446,12 +446,12 @@ public final class ClusterState {
   public List<ExtentMetadata> writtenExtents() {
     return tables.extents.all().stream()
         .filter(row -> row.generation > 0 && row.refCount > 0)
-        .filter(row -> Optional.ofNullable(row.stripe()).map(StripeRow::original).isEmpty())
+        .filter(row -> Optional.ofNullable(row.stripe()).map(StripeTableEntry::original).isEmpty())
         .map(mapper()::extent)
         .toList();
   }
 
-  /// Returns the id of the backup that holds extents through [MetadataCommand.FreezeExtents].
+  /// Returns the id of the backup that holds extents through [ClusterMetadataCommand.FreezeExtents].
   public Optional<String> dataBackup() {
     return Optional.ofNullable(tables.backups.activeBackup);
   }
@@ -461,7 +461,7 @@ public final class ClusterState {
     return new BackupCommandHandler(tables).isStateEmpty();
   }
 
-  /// Whether a [MetadataCommand.LoadState] is in progress.
+  /// Whether a [ClusterMetadataCommand.LoadState] is in progress.
   public boolean isLoading() {
     return !tables.backups.loadedParts.isEmpty();
   }
@@ -482,11 +482,11 @@ public final class ClusterState {
   }
 
   /// Returns the report of the last restore; empty unless [#isRestored].
-  public Optional<RestoreReport> restoreReport(List<String> staleDatanodes) {
+  public Optional<MasterRestoreReport> restoreReport(List<String> staleDatanodes) {
     var backups = tables.backups;
     return Optional.ofNullable(backups.restoredAt)
         .map(at ->
-            new RestoreReport(
+            new MasterRestoreReport(
                 at,
                 List.of(),
                 List.copyOf(backups.admitted),
@@ -497,8 +497,8 @@ public final class ClusterState {
                 tables.files.suspendedKeys()));
   }
 
-  private MetadataRowMapper mapper() {
-    return new MetadataRowMapper(tables);
+  private ClusterMetadataRowMapper mapper() {
+    return new ClusterMetadataRowMapper(tables);
   }
 
   private List<ExtentMetadata> extents(ExtentIdSet pids, long afterPid, int limit) {

@@ -3,22 +3,22 @@ package io.lumeo.cluster.metadata;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
-import io.lumeo.cluster.metadata.files.FilePaths;
+import io.lumeo.cluster.metadata.files.ClusterFilePaths;
 import io.lumeo.cluster.metadata.files.FileQueryExecutor;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.files.FileSpanRow;
 import io.lumeo.cluster.metadata.files.FileVersionRetention;
-import io.lumeo.cluster.metadata.files.UploadRow;
+import io.lumeo.cluster.metadata.files.MultipartUploadRow;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FilePage;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
@@ -52,16 +52,16 @@ public final class FileMetadataView {
       boolean full,
       Instant writtenAt) {}
 
-  /// The page that one [io.lumeo.cluster.protocol.files.FileChange.ExpireVersions] would process.
+  /// The page that one [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] would process.
   ///
   /// @param due whether it would purge anything
   /// @param last the path after which the next page begins
   public record ExpiryPage(boolean due, String last) {}
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
   private final FileMetadataTables files;
 
-  FileMetadataView(MetadataTables tables) {
+  FileMetadataView(ClusterMetadataTables tables) {
     this.tables = tables;
     this.files = tables.files;
   }
@@ -77,14 +77,14 @@ public final class FileMetadataView {
         .map(row -> row.view(row.equals(files.latest(row.path))));
   }
 
-  public FilePage list(FileQuery query) {
+  public FileListingPage list(FileListingQuery query) {
     return new FileQueryExecutor(files, query).page();
   }
 
-  /// Handles a [FileRequest.LocateSpans].
+  /// Handles a [ClusterFileRequest.LocateSpans].
   ///
   /// @throws ClusterException `NOT_FOUND` if the version does not exist
-  public FileRequest.SpanPage locate(long version, long position) throws ClusterException {
+  public ClusterFileRequest.SpanPage locate(long version, long position) throws ClusterException {
     var row = files.versions.get(version);
     if (row == null) {
       throw FileVersion.notFound(version);
@@ -122,14 +122,14 @@ public final class FileMetadataView {
   }
 
   /// Computes the file statistics. Scans all segments.
-  public FileTotals totals() {
+  public ClusterFileStats totals() {
     long liveBytes = 0;
     long garbageBytes = 0;
     for (var segment : files.segments.values()) {
       liveBytes += segment.liveBytes;
       garbageBytes += segment.garbageBytes(tables.geometry);
     }
-    return new FileTotals(
+    return new ClusterFileStats(
         files.current.size(),
         files.fileBytes,
         files.versions.size() - files.current.size(),
@@ -143,22 +143,22 @@ public final class FileMetadataView {
 
   // Uploads, rules and properties
 
-  public FileRequest.UploadPartPage parts(long upload, int afterPart) {
+  public ClusterFileRequest.UploadPartPage parts(long upload, int afterPart) {
     var row = files.uploads.get(upload);
     if (row == null) {
-      return new FileRequest.UploadPartPage(null, List.of());
+      return new ClusterFileRequest.UploadPartPage(null, List.of());
     }
     var parts = row.parts.tailMap(afterPart, false).values().stream().limit(PAGE_ROWS);
-    return new FileRequest.UploadPartPage(row.upload, parts.map(UploadRow.PartRow::part).toList());
+    return new ClusterFileRequest.UploadPartPage(row.upload, parts.map(MultipartUploadRow.PartRow::part).toList());
   }
 
-  public List<MultipartUpload> uploads(FileRequest.ListUploads page) {
+  public List<MultipartUpload> uploads(ClusterFileRequest.ListUploads page) {
     var after =
         Collections.max(
             List.of(
-                new UploadRow.Key(page.afterPath(), page.afterId()),
-                new UploadRow.Key(page.prefix(), 0)),
-            UploadRow.Key.ORDER);
+                new MultipartUploadRow.Key(page.afterPath(), page.afterId()),
+                new MultipartUploadRow.Key(page.prefix(), 0)),
+            MultipartUploadRow.Key.ORDER);
     return files.uploadsByPath.tailMap(after, false).values().stream()
         .map(row -> row.upload)
         .takeWhile(upload -> upload.path().startsWith(page.prefix()))
@@ -166,7 +166,7 @@ public final class FileMetadataView {
         .toList();
   }
 
-  public List<DirectoryRule> rules() {
+  public List<DirectoryStorageRule> rules() {
     return List.copyOf(files.rules.values());
   }
 
@@ -174,19 +174,19 @@ public final class FileMetadataView {
     return Optional.ofNullable(files.properties.get(key));
   }
 
-  public FileRequest.PropertyPage properties(FileRequest.ListProperties page) {
+  public ClusterFileRequest.PropertyPage properties(ClusterFileRequest.ListProperties page) {
     var values = new TreeMap<String, String>();
-    var from = FilePaths.max(page.from(), page.prefix());
+    var from = ClusterFilePaths.max(page.from(), page.prefix());
     for (var each : files.properties.tailMap(from, true).entrySet()) {
       if (!each.getKey().startsWith(page.prefix())) {
         break;
       }
       if (values.size() >= Math.min(page.limit(), PAGE_PROPERTIES)) {
-        return new FileRequest.PropertyPage(values, each.getKey());
+        return new ClusterFileRequest.PropertyPage(values, each.getKey());
       }
       values.put(each.getKey(), each.getValue());
     }
-    return new FileRequest.PropertyPage(values, null);
+    return new ClusterFileRequest.PropertyPage(values, null);
   }
 
   // Segments
@@ -195,8 +195,8 @@ public final class FileMetadataView {
     return Optional.ofNullable(files.segments.get(id)).map(this::view);
   }
 
-  /// Handles a [FileRequest.ListSpans].
-  public FileRequest.SpanPage spans(long segment, int fromOffset) {
+  /// Handles a [ClusterFileRequest.ListSpans].
+  public ClusterFileRequest.SpanPage spans(long segment, int fromOffset) {
     var row = files.segments.get(segment);
     return row == null
         ? spanPage(0, List.of(), 0)
@@ -253,16 +253,16 @@ public final class FileMetadataView {
     return paths.isEmpty() ? Optional.empty() : Optional.of(new ExpiryPage(due, paths.getLast()));
   }
 
-  private FileRequest.SpanPage spanPage(long position, List<FileSpanRow> spans, int first) {
+  private ClusterFileRequest.SpanPage spanPage(long position, List<FileSpanRow> spans, int first) {
     var page = spans.subList(first, Math.min(spans.size(), first + PAGE_SPANS));
-    return new FileRequest.SpanPage(
+    return new ClusterFileRequest.SpanPage(
         position,
         page.stream().map(FileSpanRow::view).toList(),
         page.stream().map(span -> span.segment).distinct().map(this::view).toList());
   }
 
   private FileSegment view(FileSegmentRow row) {
-    var slot = new MetadataRowMapper(tables).slot(volume(row), 0);
+    var slot = new ClusterMetadataRowMapper(tables).slot(volume(row), 0);
     var stripe = volume(row).lineage.stripe;
     var erasureCoded = stripe == null ? null : new StripeMetadataView(tables).view(stripe);
     return new FileSegment(row.id, row.endBytes, row.redundancy, slot, erasureCoded);

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The replica reports of all datanodes, as input to a [RestoreReconciler]. Not thread-safe.
+/// The replica reports of all datanodes, as input to a [MasterRestoreReconciler]. Not thread-safe.
 public final class ReplicaReportSet {
   /// A replica on a datanode.
   public record ReportedReplica(String node, ReplicaReport report) {}

@@ -2,11 +2,11 @@ package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
-import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
 import io.lumeo.cluster.metadata.stripes.StripeUsageCalculator;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -27,7 +27,7 @@ public final class StripeMetadataView {
   /// A stripe that is being encoded.
   ///
   /// @param volume the uuid of the original; if that was deleted, the stripe's original is null
-  /// @param version the version to pass to [MetadataCommand.FinishErasureCoding]
+  /// @param version the version to pass to [ClusterMetadataCommand.FinishErasureCoding]
   public record UnfinishedStripe(String volume, Stripe stripe, long version) {}
 
   /// A page of segments that are due for erasure coding.
@@ -35,11 +35,11 @@ public final class StripeMetadataView {
   /// @param commands keyed by segment id
   /// @param next the segment after which the next page begins; 0 after the last
   public record DueSegmentPage(
-      SortedMap<Long, MetadataCommand.BeginErasureCoding> commands, long next) {}
+      SortedMap<Long, ClusterMetadataCommand.BeginErasureCoding> commands, long next) {}
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  StripeMetadataView(MetadataTables tables) {
+  StripeMetadataView(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -61,7 +61,7 @@ public final class StripeMetadataView {
   /// Scans a page of segments for those that are due for erasure coding.
   public DueSegmentPage dueSegments(long afterSegment, int limit, Instant now) {
     var page = tables.files.segments.tailMap(afterSegment, false).values().iterator();
-    var commands = new TreeMap<Long, MetadataCommand.BeginErasureCoding>();
+    var commands = new TreeMap<Long, ClusterMetadataCommand.BeginErasureCoding>();
     long last = 0;
     for (int seen = 0; seen < limit && page.hasNext(); seen++) {
       var segment = page.next();
@@ -71,7 +71,7 @@ public final class StripeMetadataView {
         int blocks = Math.ceilDiv(segment.endBytes, tables.geometry.blockBytes());
         commands.put(
             last,
-            new MetadataCommand.BeginErasureCoding(
+            new ClusterMetadataCommand.BeginErasureCoding(
                 segment.volume(), blocks, erasureCoding.data(), erasureCoding.parity()));
       }
     }
@@ -90,7 +90,7 @@ public final class StripeMetadataView {
   /// Validates a command without applying it.
   ///
   /// @throws ClusterException if the command would be rejected
-  public void validate(MetadataCommand.BeginErasureCoding command) throws ClusterException {
+  public void validate(ClusterMetadataCommand.BeginErasureCoding command) throws ClusterException {
     var _ = new StripeCommandHandler(tables).plan(command);
   }
 
@@ -103,11 +103,11 @@ public final class StripeMetadataView {
         && !tables.backups.isHeld(segment)
         && Duration.between(segment.sealedAt, now).compareTo(erasureCoding.after()) >= 0
         && Objects.requireNonNull(tables.volumes.get(segment.volume())).lineage.stripe == null
-        && !tables.volumes.containsKey(StripeRow.UNFINISHED_PREFIX + segment.volume());
+        && !tables.volumes.containsKey(StripeTableEntry.UNFINISHED_PREFIX + segment.volume());
   }
 
-  Stripe view(StripeRow stripe) {
-    var mapper = new MetadataRowMapper(tables);
+  Stripe view(StripeTableEntry stripe) {
+    var mapper = new ClusterMetadataRowMapper(tables);
     var row = stripe.volume();
     return new Stripe(
         stripe.data,

@@ -20,14 +20,14 @@ public record VolumeMetadata(
     Instant createdAt,
     SortedSet<String> tags) {
   /// Returns the provisioning that this volume requires of its extents.
-  public ExtentProvisioning requiredProvisioning() {
+  public ExtentProvisioningType requiredProvisioning() {
     if (snapshot || trashed) {
-      return ExtentProvisioning.THIN;
+      return ExtentProvisioningType.THIN;
     }
     if (options.pinned()) {
-      return ExtentProvisioning.PINNED;
+      return ExtentProvisioningType.PINNED;
     }
-    return options.thick() ? ExtentProvisioning.THICK : ExtentProvisioning.THIN;
+    return options.thick() ? ExtentProvisioningType.THICK : ExtentProvisioningType.THIN;
   }
 
   public VolumeMetadata withContent(long newSizeBytes, @Nullable String newOrigin) {

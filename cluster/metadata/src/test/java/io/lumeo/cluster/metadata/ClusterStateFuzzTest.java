@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
@@ -42,13 +42,13 @@ class ClusterStateFuzzTest {
       var outcome = state.apply(command);
 
       assertEquals(
-          outcome, twin.apply(MetadataCommandCodec.decode(MetadataCommandCodec.encode(command))));
+          outcome, twin.apply(ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command))));
       assertArrayEquals(
-          outcome instanceof MetadataCommandResult.Rejected ? before : image(twin),
+          outcome instanceof ClusterMetadataCommandResult.Rejected ? before : image(twin),
           image(state),
           command::toString);
       assertEquals(List.of(), state.invariantViolations(), command::toString);
-      if (command instanceof MetadataCommand.ScanSpace) {
+      if (command instanceof ClusterMetadataCommand.ScanSpace) {
         state
             .volumes(null, ALL)
             .forEach(each -> assertTrue(each.sharedBytes() >= 0 && each.uniqueBytes() >= 0));
@@ -65,7 +65,7 @@ class ClusterStateFuzzTest {
           .forEach(slot -> extents.put(slot.pid(), state.extent(slot.pid()).orElseThrow()));
       long costBytes =
           state.extentInfos(volume.uuid(), 0, ALL).stream()
-              .mapToLong(AdminRequest.ExtentInfo::costBytes)
+              .mapToLong(ClusterAdminRequest.ExtentInfo::costBytes)
               .sum();
       assertEquals(
           costBytes,

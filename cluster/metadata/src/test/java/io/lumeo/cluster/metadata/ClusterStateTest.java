@@ -16,9 +16,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.metadata.rules.MetadataCommandDispatcher;
-import io.lumeo.cluster.metadata.tables.MetadataInvariantChecker;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.rules.ClusterMetadataCommandDispatcher;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -48,15 +48,15 @@ class ClusterStateTest {
 
   @Test
   void volumesAndSnapshotsCannotOutgrowTheMemoryOfTheMasters() {
-    var tables = new MetadataTables(TINY, new MetadataTables.MetadataLimits(5, 9));
-    var decisions = new MetadataCommandDispatcher(tables);
-    Function<ClusterVolumeChange, MetadataCommandResult> make =
+    var tables = new ClusterMetadataTables(TINY, new ClusterMetadataTables.MetadataLimits(5, 9));
+    var decisions = new ClusterMetadataCommandDispatcher(tables);
+    Function<ClusterVolumeChange, ClusterMetadataCommandResult> make =
         change -> decisions.apply(cluster.command(change));
     assertInstanceOf(
-        MetadataCommandResult.Applied.class,
+        ClusterMetadataCommandResult.Applied.class,
         make.apply(create("a", 4 * EXTENT, options(1, false))));
     assertInstanceOf(
-        MetadataCommandResult.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
+        ClusterMetadataCommandResult.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
 
     for (var change :
         List.of(
@@ -66,36 +66,36 @@ class ClusterStateTest {
             ModelCluster.cloneOf("a", "clone", null))) {
       assertEquals(
           Code.REFUSED,
-          assertInstanceOf(MetadataCommandResult.Rejected.class, make.apply(change)).code());
+          assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, make.apply(change)).code());
     }
 
     assertInstanceOf(
-        MetadataCommandResult.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
-    assertEquals(List.of(), new MetadataInvariantChecker(tables).violations());
+        ClusterMetadataCommandResult.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
+    assertEquals(List.of(), new ClusterMetadataInvariantChecker(tables).violations());
   }
 
   @Test
   void newLeaseRequiresRecoveryAndFencesPreviousHolder() {
     long epoch = cluster.attach("v");
     var extent = cluster.open("v", epoch, 0);
-    var begun = cluster.apply(new MetadataCommand.BeginOpen("#v", epoch, 0));
-    var successor = new MetadataCommand.GrantLease("#v", "g2", "g2:1", 1, 1);
+    var begun = cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0));
+    var successor = new ClusterMetadataCommand.GrantLease("#v", "g2", "g2:1", 1, 1);
     cluster.assertRejected(Code.BUSY, successor);
 
-    cluster.apply(new MetadataCommand.EndLease("#v", epoch));
+    cluster.apply(new ClusterMetadataCommand.EndLease("#v", epoch));
     cluster.assertRejected(Code.BUSY, successor);
     cluster.assertRejected(
         Code.LEASE_LOST,
-        new MetadataCommand.CommitOpen("#v", epoch, 0, 1, begun.commandIndex(), extent.current()));
+        new ClusterMetadataCommand.CommitOpen("#v", epoch, 0, 1, begun.commandIndex(), extent.current()));
 
     long overtaken =
-        cluster.apply(new MetadataCommand.BeginRecovery(List.of(1L, 2L))).commandIndex();
-    var recovery = cluster.apply(new MetadataCommand.BeginRecovery(List.of(1L, 2L)));
+        cluster.apply(new ClusterMetadataCommand.BeginRecovery(List.of(1L, 2L))).commandIndex();
+    var recovery = cluster.apply(new ClusterMetadataCommand.BeginRecovery(List.of(1L, 2L)));
     assertEquals(List.of(1L), recovery.pids());
-    var outcome = List.of(new MetadataCommand.RecoveredExtent(1, List.of("d2")));
+    var outcome = List.of(new ClusterMetadataCommand.RecoveredExtent(1, List.of("d2")));
     assertEquals(
-        List.of(), cluster.apply(new MetadataCommand.CommitRecovery(overtaken, outcome)).pids());
-    cluster.apply(new MetadataCommand.CommitRecovery(recovery.commandIndex(), outcome));
+        List.of(), cluster.apply(new ClusterMetadataCommand.CommitRecovery(overtaken, outcome)).pids());
+    cluster.apply(new ClusterMetadataCommand.CommitRecovery(recovery.commandIndex(), outcome));
 
     assertEquals(List.of("d2"), cluster.extent(1).current());
     long next = cluster.apply(successor).commandIndex();
@@ -106,20 +106,20 @@ class ClusterStateTest {
   @Test
   void evictedReplicaBecomesCurrentOnlyAfterUpToDateResync() {
     cluster.write("v", 0, 0);
-    cluster.apply(new MetadataCommand.SetLiveness("d1", false));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
     cluster.write("v", 0, 0);
-    var synced = new MetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1");
+    var synced = new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1");
 
     long epoch = cluster.attach("v");
-    long generation = cluster.apply(new MetadataCommand.BeginOpen("#v", epoch, 0)).commandIndex();
+    long generation = cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0)).commandIndex();
     cluster.assertRejected(
         Code.STALE,
-        new MetadataCommand.CommitOpen("#v", epoch, 0, 1, generation, List.of("d1", "d2")));
+        new ClusterMetadataCommand.CommitOpen("#v", epoch, 0, 1, generation, List.of("d1", "d2")));
     cluster.assertRejected(Code.STALE, synced);
     cluster.assertRejected(
-        Code.BUSY, new MetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
+        Code.BUSY, new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
 
-    cluster.apply(new MetadataCommand.EndLease("#v", epoch));
+    cluster.apply(new ClusterMetadataCommand.EndLease("#v", epoch));
     cluster.copy(1, "d1");
     assertEquals(3, cluster.extent(1).current().size());
   }
@@ -127,14 +127,14 @@ class ClusterStateTest {
   @Test
   void theLastCurrentReplicaIsNeverDropped() {
     cluster.write("v", 0, 0);
-    cluster.apply(new MetadataCommand.RemoveNode("d1"));
-    cluster.apply(new MetadataCommand.DropReplica(1, cluster.extent(1).version(), "d2", true));
+    cluster.apply(new ClusterMetadataCommand.RemoveNode("d1"));
+    cluster.apply(new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d2", true));
 
     cluster.assertRejected(
-        Code.REFUSED, new MetadataCommand.DropReplica(1, cluster.extent(1).version(), "d3", true));
-    cluster.assertRejected(Code.REFUSED, new MetadataCommand.RemoveNode("d3"));
+        Code.REFUSED, new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d3", true));
+    cluster.assertRejected(Code.REFUSED, new ClusterMetadataCommand.RemoveNode("d3"));
     cluster.change(new ClusterVolumeChange.Delete("#v"));
-    cluster.apply(new MetadataCommand.RemoveNode("d3"));
+    cluster.apply(new ClusterMetadataCommand.RemoveNode("d3"));
   }
 
   @Test
@@ -142,16 +142,16 @@ class ClusterStateTest {
     cluster.write("v", 0, 0);
     cluster.change(snapshot("v", "s"));
     long epoch = cluster.attach("v");
-    long child = cluster.apply(new MetadataCommand.BeginOpen("#v", epoch, 0)).pid();
+    long child = cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0)).pid();
     cluster.scan();
 
     assertTrue(state.shouldKeepReplica(child, "d1"));
     assertEquals(1, cluster.extent("v", 0).pid());
     assertEquals(Optional.of(cluster.extent(1)), state.parent(child));
     cluster.assertRejected(Code.BUSY, snapshot("v", "t"));
-    assertEquals(child, cluster.apply(new MetadataCommand.BeginOpen("#v", epoch, 0)).pid());
+    assertEquals(child, cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0)).pid());
 
-    cluster.apply(new MetadataCommand.AbortOpen(child, cluster.extent(child).version()));
+    cluster.apply(new ClusterMetadataCommand.AbortOpen(child, cluster.extent(child).version()));
     assertFalse(state.shouldKeepReplica(child, "d1"));
     assertEquals(child + 1, cluster.open("v", epoch, 0).pid());
     assertEquals(1, cluster.extent("s", 0).pid());
@@ -215,21 +215,21 @@ class ClusterStateTest {
     var now = Instant.EPOCH;
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
     var token =
-        new MetadataCommand.AddToken("secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
+        new ClusterMetadataCommand.AddToken("secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
     cluster.apply(token);
-    cluster.assertRejected(Code.DENIED, new MetadataCommand.RedeemToken("guess", node, "key", now));
+    cluster.assertRejected(Code.DENIED, new ClusterMetadataCommand.RedeemToken("guess", node, "key", now));
     cluster.assertRejected(
-        Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
+        Code.DENIED, new ClusterMetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
     cluster.assertRejected(
         Code.DENIED,
-        new MetadataCommand.RedeemToken(
+        new ClusterMetadataCommand.RedeemToken(
             "secret", new PeerIdentity(PeerIdentity.Role.MASTER, "d9"), "key", now));
 
-    cluster.apply(new MetadataCommand.RedeemToken("secret", node, "key", now));
-    cluster.apply(new MetadataCommand.RedeemToken("secret", node, "key", now));
+    cluster.apply(new ClusterMetadataCommand.RedeemToken("secret", node, "key", now));
+    cluster.apply(new ClusterMetadataCommand.RedeemToken("secret", node, "key", now));
     cluster.apply(token);
     cluster.assertRejected(
-        Code.DENIED, new MetadataCommand.RedeemToken("secret", node, "other", now));
+        Code.DENIED, new ClusterMetadataCommand.RedeemToken("secret", node, "other", now));
   }
 
   @Test
@@ -238,19 +238,19 @@ class ClusterStateTest {
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
     for (var secret : List.of("spent", "next", "spare")) {
       cluster.apply(
-          new MetadataCommand.AddToken(secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
+          new ClusterMetadataCommand.AddToken(secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
     }
-    var first = new MetadataCommand.RedeemToken("spent", node, "key", now);
+    var first = new ClusterMetadataCommand.RedeemToken("spent", node, "key", now);
     cluster.apply(first);
 
-    cluster.apply(new MetadataCommand.RevokePeer(node));
+    cluster.apply(new ClusterMetadataCommand.RevokePeer(node));
     cluster.assertRejected(Code.DENIED, first);
-    var again = new MetadataCommand.RedeemToken("next", node, "key", now);
+    var again = new ClusterMetadataCommand.RedeemToken("next", node, "key", now);
     cluster.apply(again);
     assertEquals(1, state.checkToken(again));
 
-    cluster.apply(new MetadataCommand.RevokePeer(PeerIdentity.FIRST_ADMIN));
-    cluster.assertRejected(Code.DENIED, new MetadataCommand.RedeemToken("spare", node, "key", now));
+    cluster.apply(new ClusterMetadataCommand.RevokePeer(PeerIdentity.FIRST_ADMIN));
+    cluster.assertRejected(Code.DENIED, new ClusterMetadataCommand.RedeemToken("spare", node, "key", now));
     var loaded = new ClusterState(state.geometry());
     loaded.load(new ByteArrayInputStream(image(state)));
     assertEquals(

@@ -12,14 +12,14 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -62,21 +62,21 @@ class FileMetadataViewTest {
   void enablingVersioningNeverShortensRetention() {
     rule("brief/", HOUR, HOUR);
     var before = files().rules();
-    apply(new FileChange.EnableVersioning("brief"));
-    apply(new FileChange.EndVersioning("brief"));
-    refuse(Code.INVALID, new FileChange.EnableVersioning("brief/part"));
+    apply(new ClusterFileChange.EnableVersioning("brief"));
+    apply(new ClusterFileChange.EndVersioning("brief"));
+    refuse(Code.INVALID, new ClusterFileChange.EnableVersioning("brief/part"));
     assertEquals(before, files().rules());
 
-    apply(new FileChange.EnableVersioning("bucket"));
+    apply(new ClusterFileChange.EnableVersioning("bucket"));
     long version = put("bucket/a");
-    long marker = apply(new FileChange.Delete("bucket/a", FilePrecondition.NONE));
-    apply(new FileChange.EndVersioning("bucket"));
+    long marker = apply(new ClusterFileChange.Delete("bucket/a", FilePrecondition.NONE));
+    apply(new ClusterFileChange.EndVersioning("bucket"));
     assertEquals(
-        DirectoryRule.FOREVER, DirectoryRule.of("bucket/a", files().rules()).keepVersions());
+        DirectoryStorageRule.FOREVER, DirectoryStorageRule.of("bucket/a", files().rules()).keepVersions());
 
-    apply(new FileChange.Purge(version));
-    apply(new FileChange.Purge(marker));
-    apply(new FileChange.EndVersioning("bucket"));
+    apply(new ClusterFileChange.Purge(version));
+    apply(new ClusterFileChange.Purge(marker));
+    apply(new ClusterFileChange.EndVersioning("bucket"));
     assertEquals(before, files().rules());
   }
 
@@ -85,7 +85,7 @@ class FileMetadataViewTest {
     var value = "x".repeat(20_000);
     var versions = new ArrayList<Long>();
     for (int key = 0; files().memoryRatio() < 0.9999; key++) {
-      applyUnchecked(command(new FileChange.SetProperty("filler/" + key, null, value)));
+      applyUnchecked(command(new ClusterFileChange.SetProperty("filler/" + key, null, value)));
     }
     while (files().memoryRatio() < 1) {
       versions.add(
@@ -94,11 +94,11 @@ class FileMetadataViewTest {
 
     var refused = cluster.state.apply(command(putting("new", FilePrecondition.NONE)));
     assertEquals(
-        Code.NO_SPACE, assertInstanceOf(MetadataCommandResult.Rejected.class, refused).code());
+        Code.NO_SPACE, assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, refused).code());
 
-    applyUnchecked(command(new FileChange.SetProperty("filler/0", value, value.substring(1))));
-    applyUnchecked(command(new FileChange.Delete("old/0", FilePrecondition.NONE)));
-    versions.forEach(version -> applyUnchecked(command(new FileChange.Purge(version))));
+    applyUnchecked(command(new ClusterFileChange.SetProperty("filler/0", value, value.substring(1))));
+    applyUnchecked(command(new ClusterFileChange.Delete("old/0", FilePrecondition.NONE)));
+    versions.forEach(version -> applyUnchecked(command(new ClusterFileChange.Purge(version))));
     applyUnchecked(command(putting("new", FilePrecondition.NONE)));
   }
 
@@ -109,7 +109,7 @@ class FileMetadataViewTest {
     for (var path : List.of("a/b", "a/c")) {
       put(path);
       put(path);
-      apply(new FileChange.Delete(path, FilePrecondition.NONE));
+      apply(new ClusterFileChange.Delete(path, FilePrecondition.NONE));
     }
     assertEquals(List.of("a/c", "a/c", "a/c"), list(Scope.VERSIONS, "", "", 10));
 
@@ -121,24 +121,24 @@ class FileMetadataViewTest {
     expireAfter(HOUR.multipliedBy(2));
 
     assertEquals(0, files().versionCount());
-    assertEquals(new FileTotals(0, 0, 0, 0, 1, 0, 40, 0, 0), files().totals());
-    refuse(Code.NOT_FOUND, new FileChange.Restore("a/c"));
+    assertEquals(new ClusterFileStats(0, 0, 0, 0, 1, 0, 40, 0, 0), files().totals());
+    refuse(Code.NOT_FOUND, new ClusterFileChange.Restore("a/c"));
   }
 
   @Test
   void deletedFileReappearsOnlyWhenRestored() {
-    rule("", DirectoryRule.FOREVER, Duration.ZERO);
+    rule("", DirectoryStorageRule.FOREVER, Duration.ZERO);
     long first = put("f");
     long second = put("f");
     rule("", Duration.ZERO, Duration.ZERO);
-    apply(new FileChange.Delete("f", FilePrecondition.NONE));
+    apply(new ClusterFileChange.Delete("f", FilePrecondition.NONE));
     assertTrue(files().head("f").orElseThrow().deleteMarker());
     assertTrue(files().version(second).isEmpty());
 
-    assertEquals(first, apply(new FileChange.Restore("f")));
+    assertEquals(first, apply(new ClusterFileChange.Restore("f")));
 
     assertEquals(List.of("f"), list(Scope.CURRENT, "", "", 10));
-    refuse(Code.ALREADY_EXISTS, new FileChange.Restore("f"));
+    refuse(Code.ALREADY_EXISTS, new ClusterFileChange.Restore("f"));
   }
 
   @Test
@@ -151,7 +151,7 @@ class FileMetadataViewTest {
       var path =
           random.ints(1 + random.nextInt(3), 0, 6).mapToObj(names::get).reduce("", String::concat);
       boolean deleted = random.nextInt(3) == 0;
-      var _ = deleted ? apply(new FileChange.Delete(path, FilePrecondition.NONE)) : put(path);
+      var _ = deleted ? apply(new ClusterFileChange.Delete(path, FilePrecondition.NONE)) : put(path);
       versions.computeIfAbsent(path, _ -> new ArrayList<>()).add(deleted);
     }
     for (var scope : Scope.values()) {
@@ -185,32 +185,32 @@ class FileMetadataViewTest {
     end = 5;
     refuse(Code.INVALID, putting("overlapping", FilePrecondition.NONE));
     var late = putting("late", FilePrecondition.NONE);
-    refuse(Code.BUSY, new FileChange.SealSegment(segment));
+    refuse(Code.BUSY, new ClusterFileChange.SealSegment(segment));
     endLease();
     attach();
     refuse(Code.LEASE_LOST, late);
     endLease();
-    apply(new FileChange.SealSegment(segment));
+    apply(new ClusterFileChange.SealSegment(segment));
 
     refuse(Code.LEASE_LOST, putting("sealed", FilePrecondition.NONE));
-    refuse(Code.BUSY, new FileChange.DropSegment(segment));
+    refuse(Code.BUSY, new ClusterFileChange.DropSegment(segment));
     cluster.assertRejected(
         Code.INVALID, new ClusterVolumeChange.Delete(FileSegment.volume(segment)));
   }
 
   @Test
   void anUploadIsAbortedAWeekAfterItsLastPart() {
-    long upload = apply(new FileChange.BeginUpload("f", NO_METADATA));
+    long upload = apply(new ClusterFileChange.BeginUpload("f", NO_METADATA));
     now = now.plus(MultipartUpload.IDLE_TIMEOUT);
-    apply(new FileChange.PutPart(upload, 1, content(10), ""));
+    apply(new ClusterFileChange.PutPart(upload, 1, content(10), ""));
     now = now.plus(MultipartUpload.IDLE_TIMEOUT);
     assertEquals(List.of(), files().idleUploads(now));
-    apply(new FileChange.AbortUpload(upload, true));
+    apply(new ClusterFileChange.AbortUpload(upload, true));
     assertEquals(10, files().totals().liveBytes());
 
     now = now.plusSeconds(1);
     assertEquals(List.of(upload), files().idleUploads(now));
-    apply(new FileChange.AbortUpload(upload, true));
+    apply(new ClusterFileChange.AbortUpload(upload, true));
 
     assertEquals(0, files().totals().liveBytes());
   }
@@ -219,18 +219,18 @@ class FileMetadataViewTest {
   void snapshotPreservesAllFileMetadata() throws IOException {
     long first = put("f");
     apply(
-        new FileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
-    apply(new FileChange.Delete("f", FilePrecondition.NONE));
-    apply(new FileChange.AppendSpan(7, 0, written(10)));
-    long upload = apply(new FileChange.BeginUpload("u", NO_METADATA));
-    apply(new FileChange.PutPart(upload, 3, content(10), "sum"));
-    apply(new FileChange.SetProperty("key", null, "value"));
+        new ClusterFileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
+    apply(new ClusterFileChange.Delete("f", FilePrecondition.NONE));
+    apply(new ClusterFileChange.AppendSpan(7, 0, written(10)));
+    long upload = apply(new ClusterFileChange.BeginUpload("u", NO_METADATA));
+    apply(new ClusterFileChange.PutPart(upload, 3, content(10), "sum"));
+    apply(new ClusterFileChange.SetProperty("key", null, "value"));
     rule("r/", HOUR, HOUR);
     long sealed = segment;
     endLease();
-    apply(new FileChange.SealSegment(sealed));
+    apply(new ClusterFileChange.SealSegment(sealed));
     newSegment();
-    apply(new FileChange.MoveSpan(sealed, 0, written(10)));
+    apply(new ClusterFileChange.MoveSpan(sealed, 0, written(10)));
 
     var image = ModelCluster.image(cluster.state);
     var loaded = new ClusterState(ExtentGeometry.STANDARD);
@@ -253,8 +253,8 @@ class FileMetadataViewTest {
         newSegment();
       }
       var path = "photos/2026/camera-%03d/IMG_%07d.jpeg".formatted(number % 1000, number);
-      var put = new FileChange.Put(path, content(4096), NO_METADATA, FilePrecondition.NONE);
-      assertInstanceOf(MetadataCommandResult.Applied.class, cluster.state.apply(command(put)));
+      var put = new ClusterFileChange.Put(path, content(4096), NO_METADATA, FilePrecondition.NONE);
+      assertInstanceOf(ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command(put)));
     }
     long bytes = MetadataScaleTest.liveBytes() - before;
     var totals = files().totals();
@@ -311,9 +311,9 @@ class FileMetadataViewTest {
     assertEquals(2L << 40, files().version(id).orElseThrow().sizeBytes());
     assertEquals(List.of(), cluster.state.invariantViolations());
 
-    applyUnchecked(command(new FileChange.Purge(id)));
+    applyUnchecked(command(new ClusterFileChange.Purge(id)));
     for (var each : files().unsealedSegments()) {
-      applyUnchecked(command(new FileChange.DropSegment(each.segment().id())));
+      applyUnchecked(command(new ClusterFileChange.DropSegment(each.segment().id())));
     }
     assertTrue(files().isEmpty());
   }
@@ -323,10 +323,10 @@ class FileMetadataViewTest {
     var numbers = IntStream.rangeClosed(1, MultipartUpload.MAX_PARTS).boxed().toList();
     var metadata = new TreeMap<>(Map.of("k", "v".repeat(FileVersion.MAX_METADATA_BYTES - 1)));
     var complete =
-        new FileChange.CompleteUpload(1, numbers, 1, "", metadata, FilePrecondition.NONE);
+        new ClusterFileChange.CompleteUpload(1, numbers, 1, "", metadata, FilePrecondition.NONE);
 
     assertTrue(
-        MetadataCommandCodec.encode(command(complete)).length
+        ClusterMetadataCommandCodec.encode(command(complete)).length
             < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
   }
 
@@ -341,12 +341,12 @@ class FileMetadataViewTest {
       var span = new FileSpan(segment, end, spanBytes, Collections.nCopies(8, index));
       end += spanBytes;
       applyUnchecked(
-          command(new FileChange.AppendSpan(1, index, new FileChange.WrittenSpan(span, epoch))));
+          command(new ClusterFileChange.AppendSpan(1, index, new ClusterFileChange.WrittenSpan(span, epoch))));
     }
     endLease();
-    var content = new FileChange.UploadContent(1, spans, null, "");
+    var content = new ClusterFileChange.UploadContent(1, spans, null, "");
     return applyUnchecked(
-        command(new FileChange.Put("large", content, NO_METADATA, FilePrecondition.NONE)));
+        command(new ClusterFileChange.Put("large", content, NO_METADATA, FilePrecondition.NONE)));
   }
 
   private void requireLocated(long id, int spans) {
@@ -364,7 +364,7 @@ class FileMetadataViewTest {
 
   private List<String> list(Scope scope, String prefix, String delimiter, int limit) {
     var rows = new ArrayList<String>();
-    for (var query = new FileQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
+    for (var query = new FileListingQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
       var page = files().list(query);
       var paths =
           Stream.concat(page.files().stream().map(FileVersion::path), page.directories().stream());
@@ -381,36 +381,36 @@ class FileMetadataViewTest {
 
   private void expireAfter(Duration time) {
     now = now.plus(time);
-    apply(new FileChange.ExpireVersions(""));
+    apply(new ClusterFileChange.ExpireVersions(""));
   }
 
   private void rule(String prefix, Duration versions, Duration trash) {
     apply(
-        new FileChange.SetRule(
-            new DirectoryRule(prefix, versions, trash, RedundancyPolicy.DEFAULT)));
+        new ClusterFileChange.SetRule(
+            new DirectoryStorageRule(prefix, versions, trash, RedundancyPolicy.DEFAULT)));
   }
 
   private long put(String path) {
     return apply(putting(path, FilePrecondition.NONE));
   }
 
-  private FileChange putting(String path, FilePrecondition precondition) {
-    return new FileChange.Put(path, content(10), NO_METADATA, precondition);
+  private ClusterFileChange putting(String path, FilePrecondition precondition) {
+    return new ClusterFileChange.Put(path, content(10), NO_METADATA, precondition);
   }
 
-  private FileChange.UploadContent content(int sizeBytes) {
-    return new FileChange.UploadContent(
+  private ClusterFileChange.UploadContent content(int sizeBytes) {
+    return new ClusterFileChange.UploadContent(
         0, 0, written(sizeBytes), "0123456789abcdef0123456789abcdef");
   }
 
-  private FileChange.WrittenSpan written(int sizeBytes) {
+  private ClusterFileChange.WrittenSpan written(int sizeBytes) {
     end += sizeBytes;
-    return new FileChange.WrittenSpan(
+    return new ClusterFileChange.WrittenSpan(
         new FileSpan(segment, end - sizeBytes, sizeBytes, List.of(-1)), epoch);
   }
 
   private void newSegment() {
-    segment = applyUnchecked(command(new FileChange.CreateSegment(RedundancyPolicy.DEFAULT)));
+    segment = applyUnchecked(command(new ClusterFileChange.CreateSegment(RedundancyPolicy.DEFAULT)));
     end = 0;
     attach();
   }
@@ -418,29 +418,29 @@ class FileMetadataViewTest {
   private void attach() {
     epoch =
         applyUnchecked(
-            new MetadataCommand.GrantLease(FileSegment.volume(segment), "g", "g:1", 1, ++changes));
+            new ClusterMetadataCommand.GrantLease(FileSegment.volume(segment), "g", "g:1", 1, ++changes));
   }
 
   private void endLease() {
-    applyUnchecked(new MetadataCommand.EndLease(FileSegment.volume(segment), epoch));
+    applyUnchecked(new ClusterMetadataCommand.EndLease(FileSegment.volume(segment), epoch));
   }
 
   /// Applies a command without the invariant check, which scans the entire state.
-  private long applyUnchecked(MetadataCommand command) {
-    return assertInstanceOf(MetadataCommandResult.Applied.class, cluster.state.apply(command))
+  private long applyUnchecked(ClusterMetadataCommand command) {
+    return assertInstanceOf(ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command))
         .commandIndex();
   }
 
-  private long apply(FileChange change) {
+  private long apply(ClusterFileChange change) {
     return cluster.apply(command(change)).pid();
   }
 
-  private void refuse(Code code, FileChange change) {
+  private void refuse(Code code, ClusterFileChange change) {
     cluster.assertRejected(code, command(change));
   }
 
-  private MetadataCommand command(FileChange change) {
-    return new MetadataCommand.ChangeFiles(++changes, change, now);
+  private ClusterMetadataCommand command(ClusterFileChange change) {
+    return new ClusterMetadataCommand.ChangeFiles(++changes, change, now);
   }
 
   private FileMetadataView files() {

@@ -37,7 +37,7 @@ class LogFormatTest {
   void entriesMatchRecordingOfCurrentVersion() throws IOException {
     assertEquals(
         recorded(CURRENT, "entry"),
-        RecordSamples.of(MetadataCommand.class).stream().map(LogFormatTest::entry).toList(),
+        RecordSamples.of(ClusterMetadataCommand.class).stream().map(LogFormatTest::entry).toList(),
         "the log has changed: raise ProtocolVersion.CURRENT unless it was never released, and record it with -Drewrite=true");
   }
 
@@ -46,21 +46,21 @@ class LogFormatTest {
   void decodesEntriesOfEveryVersion() throws IOException {
     for (var version : versions()) {
       for (var entry : recorded(version, "entry")) {
-        var command = MetadataCommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
+        var command = ClusterMetadataCommandCodec.decode(HEX.parseHex(entry.split(" ", -1)[1]));
         assertEquals(entry, entry(command), "an entry of " + version);
-        assertFalse(version.isBefore(MetadataCommandCodec.requiredVersion(command)), entry);
+        assertFalse(version.isBefore(ClusterMetadataCommandCodec.requiredVersion(command)), entry);
       }
     }
   }
 
   @Test
   void everyCommandDeclaresItsRequiredVersion() throws IOException {
-    for (var command : RecordSamples.of(MetadataCommand.class)) {
+    for (var command : RecordSamples.of(ClusterMetadataCommand.class)) {
       var kind = command.getClass().getSimpleName() + " ";
       assertTrue(
-          recorded(MetadataCommandCodec.requiredVersion(command), "entry").stream()
+          recorded(ClusterMetadataCommandCodec.requiredVersion(command), "entry").stream()
               .anyMatch(entry -> entry.startsWith(kind)),
-          "MetadataCommandCodec.since is wrong about " + kind);
+          "ClusterMetadataCommandCodec.since is wrong about " + kind);
     }
   }
 
@@ -76,7 +76,7 @@ class LogFormatTest {
 
   private static List<String> record() throws IOException {
     var lines = new ArrayList<String>();
-    RecordSamples.of(MetadataCommand.class)
+    RecordSamples.of(ClusterMetadataCommand.class)
         .forEach(command -> lines.add("entry " + entry(command)));
     var state = new ClusterState(TINY);
     var commands = new RandomCommandGenerator(new Random(1), state);
@@ -86,10 +86,10 @@ class LogFormatTest {
     return lines;
   }
 
-  private static String entry(MetadataCommand command) {
+  private static String entry(ClusterMetadataCommand command) {
     return command.getClass().getSimpleName()
         + " "
-        + HEX.formatHex(MetadataCommandCodec.encode(command));
+        + HEX.formatHex(ClusterMetadataCommandCodec.encode(command));
   }
 
   private static List<String> contents(ClusterState state) {

@@ -32,7 +32,7 @@ class MetadataScaleTest {
     }
     assertEquals(List.of(), state.invariantViolations());
 
-    apply(new MetadataCommand.ScanSpace());
+    apply(new ClusterMetadataCommand.ScanSpace());
     assertTrue(state.isScanUnfinished());
     cluster.scan();
     assertEquals(1000, state.extentCount());
@@ -50,9 +50,9 @@ class MetadataScaleTest {
     assertTrue(bytesEach < 256, bytesEach + " bytes");
 
     do {
-      timed("scan step", () -> state.apply(new MetadataCommand.ScanSpace()));
+      timed("scan step", () -> state.apply(new ClusterMetadataCommand.ScanSpace()));
     } while (state.isScanUnfinished());
-    timed("datanode down", () -> state.apply(new MetadataCommand.SetLiveness("d1", false)));
+    timed("datanode down", () -> state.apply(new ClusterMetadataCommand.SetLiveness("d1", false)));
     timed("all volumes", () -> state.volumes(null, 10_000));
     var image = timed("save", () -> image(state));
     var loaded = new ClusterState(ExtentGeometry.STANDARD);
@@ -73,23 +73,23 @@ class MetadataScaleTest {
           cluster.command(
               create(
                   "v" + volume, SLOTS * ExtentGeometry.STANDARD.extentBytes(), options(3, true))));
-      long epoch = apply(new MetadataCommand.GrantLease(uuid, "g", "g:1", 1, 1)).commandIndex();
+      long epoch = apply(new ClusterMetadataCommand.GrantLease(uuid, "g", "g:1", 1, 1)).commandIndex();
       for (int slot = 0; slot < SLOTS; slot++) {
-        var begun = apply(new MetadataCommand.BeginOpen(uuid, epoch, slot));
+        var begun = apply(new ClusterMetadataCommand.BeginOpen(uuid, epoch, slot));
         var located = cluster.extent(begun.pid()).located();
         apply(
-            new MetadataCommand.CommitOpen(
+            new ClusterMetadataCommand.CommitOpen(
                 uuid, epoch, slot, begun.pid(), begun.commandIndex(), located));
         apply(
-            new MetadataCommand.CloseExtents(
+            new ClusterMetadataCommand.CloseExtents(
                 uuid, epoch, begun.pids(), List.of(begun.commandIndex())));
       }
-      apply(new MetadataCommand.EndLease(uuid, epoch));
+      apply(new ClusterMetadataCommand.EndLease(uuid, epoch));
     }
   }
 
-  private MetadataCommandResult.Applied apply(MetadataCommand command) {
-    return assertInstanceOf(MetadataCommandResult.Applied.class, state.apply(command));
+  private ClusterMetadataCommandResult.Applied apply(ClusterMetadataCommand command) {
+    return assertInstanceOf(ClusterMetadataCommandResult.Applied.class, state.apply(command));
   }
 
   interface Step<T> {

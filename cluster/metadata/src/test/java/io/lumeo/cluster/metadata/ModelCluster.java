@@ -87,18 +87,18 @@ public final class ModelCluster {
     return Objects.requireNonNull(nodes.get(id));
   }
 
-  public MetadataCommandResult.Applied apply(MetadataCommand command) {
-    var outcome = state.apply(MetadataCommandCodec.decode(MetadataCommandCodec.encode(command)));
-    var applied = assertInstanceOf(MetadataCommandResult.Applied.class, outcome, outcome::toString);
+  public ClusterMetadataCommandResult.Applied apply(ClusterMetadataCommand command) {
+    var outcome = state.apply(ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command)));
+    var applied = assertInstanceOf(ClusterMetadataCommandResult.Applied.class, outcome, outcome::toString);
     assertEquals(List.of(), state.invariantViolations());
     return applied;
   }
 
   /// Asserts that a command is rejected, and returns the message.
-  public String assertRejected(Code code, MetadataCommand command) {
+  public String assertRejected(Code code, ClusterMetadataCommand command) {
     var before = image(state);
     var refusal =
-        assertInstanceOf(MetadataCommandResult.Rejected.class, state.apply(command)).toException();
+        assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, state.apply(command)).toException();
     assertEquals(code, refusal.code(), refusal.getMessage());
     assertArrayEquals(before, image(state));
     return String.valueOf(refusal.getMessage());
@@ -108,8 +108,8 @@ public final class ModelCluster {
     return assertRejected(code, command(change));
   }
 
-  MetadataCommand command(ClusterVolumeChange change) {
-    return new MetadataCommand.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
+  ClusterMetadataCommand command(ClusterVolumeChange change) {
+    return new ClusterMetadataCommand.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
   }
 
   public void change(ClusterVolumeChange change) {
@@ -117,19 +117,19 @@ public final class ModelCluster {
   }
 
   public long attach(String name) {
-    return apply(new MetadataCommand.GrantLease("#" + name, "g1", "g1:1", 1, ++counter))
+    return apply(new ClusterMetadataCommand.GrantLease("#" + name, "g1", "g1:1", 1, ++counter))
         .commandIndex();
   }
 
   public ExtentMetadata open(String name, long epoch, int slot) {
-    var begun = apply(new MetadataCommand.BeginOpen("#" + name, epoch, slot));
+    var begun = apply(new ClusterMetadataCommand.BeginOpen("#" + name, epoch, slot));
     var extent = extent(begun.pid());
     var up =
         (extent.written() ? extent.current() : extent.located())
             .stream().filter(id -> state.node(id).orElseThrow().up()).toList();
     up.forEach(id -> node(id).prepare(extent));
     apply(
-        new MetadataCommand.CommitOpen(
+        new ClusterMetadataCommand.CommitOpen(
             "#" + name, epoch, slot, begun.pid(), begun.commandIndex(), up));
     return extent(begun.pid());
   }
@@ -143,20 +143,20 @@ public final class ModelCluster {
       extent.current().forEach(id -> node(id).write(extent.pid(), block, content));
     }
     apply(
-        new MetadataCommand.CloseExtents(
+        new ClusterMetadataCommand.CloseExtents(
             "#" + name, epoch, List.of(extent.pid()), List.of(extent.generation())));
-    apply(new MetadataCommand.EndLease("#" + name, epoch));
+    apply(new ClusterMetadataCommand.EndLease("#" + name, epoch));
   }
 
   public void copy(long pid, String to) {
-    apply(new MetadataCommand.AddReplica(pid, to));
+    apply(new ClusterMetadataCommand.AddReplica(pid, to));
     var extent = extent(pid);
     node(to).copy(extent, node(extent.current().getFirst()));
-    apply(new MetadataCommand.MarkReplicaCurrent(pid, extent.version(), to));
+    apply(new ClusterMetadataCommand.MarkReplicaCurrent(pid, extent.version(), to));
   }
 
   public void drop(long pid, String from) {
-    apply(new MetadataCommand.DropReplica(pid, extent(pid).version(), from, false));
+    apply(new ClusterMetadataCommand.DropReplica(pid, extent(pid).version(), from, false));
   }
 
   public void report() {
@@ -165,7 +165,7 @@ public final class ModelCluster {
 
   public void scan() {
     do {
-      apply(new MetadataCommand.ScanSpace());
+      apply(new ClusterMetadataCommand.ScanSpace());
     } while (state.isScanUnfinished());
   }
 

@@ -64,20 +64,20 @@ public final class ModelDatanode {
     replicas.keySet().removeIf(pid -> !state.shouldKeepReplica(pid, id));
   }
 
-  MetadataCommand.ReportDatanode report(long seenDecision) {
+  ClusterMetadataCommand.ReportDatanode report(long seenDecision) {
     var owners = new HashMap<Long, Integer>();
     replicas
         .values()
         .forEach(held -> held.blocks.values().forEach(each -> owners.merge(each, 1, Integer::sum)));
     var seen = new HashSet<Long>();
-    var usages = new ArrayList<MetadataCommand.ReplicaUsage>();
+    var usages = new ArrayList<ClusterMetadataCommand.ReplicaUsage>();
     long thinBytes = 0;
     for (var entry : replicas.entrySet()) {
       var held = entry.getValue();
       var own = held.blocks.values().stream().filter(seen::add).toList();
       int shared = (int) own.stream().filter(each -> owners.getOrDefault(each, 0) > 1).count();
       usages.add(
-          new MetadataCommand.ReplicaUsage(
+          new ClusterMetadataCommand.ReplicaUsage(
               entry.getKey(), own.size(), held.thin, held.provisioned, shared, held.blocks.size()));
       thinBytes += held.thin ? (long) own.size() * geometry.blockBytes() : 0;
     }
@@ -90,7 +90,7 @@ public final class ModelDatanode {
     }
     var status =
         new DatanodeStatus(id, id + ":1", host, zone, 1, ++version, thinBytes, disks, tier);
-    return new MetadataCommand.ReportDatanode(status, seenDecision, usages);
+    return new ClusterMetadataCommand.ReportDatanode(status, seenDecision, usages);
   }
 
   private void make(ExtentMetadata extent, Map<Integer, Long> blocks) {

@@ -5,7 +5,7 @@ import static io.lumeo.cluster.metadata.ModelCluster.TINY;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class RandomCommandGenerator {
   private final Random random;
   private final ClusterState state;
-  private final List<MetadataCommand> earlier = new ArrayList<>();
+  private final List<ClusterMetadataCommand> earlier = new ArrayList<>();
   private int counter;
 
   RandomCommandGenerator(Random random, ClusterState state) {
@@ -27,7 +27,7 @@ final class RandomCommandGenerator {
     this.state = state;
   }
 
-  MetadataCommand next() {
+  ClusterMetadataCommand next() {
     if (!earlier.isEmpty() && random.nextInt(15) == 0) {
       return pick(earlier);
     }
@@ -68,37 +68,37 @@ final class RandomCommandGenerator {
     };
   }
 
-  private MetadataCommand fresh() {
+  private ClusterMetadataCommand fresh() {
     return switch (random.nextInt(24)) {
       case 0, 1, 2, 3 ->
-          new MetadataCommand.ChangeVolumes("c" + ++counter, change(), Instant.EPOCH);
+          new ClusterMetadataCommand.ChangeVolumes("c" + ++counter, change(), Instant.EPOCH);
       case 4, 5 -> report();
-      case 6 -> new MetadataCommand.ScanSpace();
+      case 6 -> new ClusterMetadataCommand.ScanSpace();
       case 7 -> ofNodes();
-      case 8, 9 -> new MetadataCommand.GrantLease(volume(), "g", "g:1", 1, ++counter);
+      case 8, 9 -> new ClusterMetadataCommand.GrantLease(volume(), "g", "g:1", 1, ++counter);
       case 10, 11, 12 -> ofReplicas();
       case 13, 14 -> ofRecovery();
-      case 15 -> new MetadataCommand.Batch(List.of(fresh(), fresh()));
+      case 15 -> new ClusterMetadataCommand.Batch(List.of(fresh(), fresh()));
       case 16 -> rarely() ? salvage() : ofLeaseHolder();
       default -> ofLeaseHolder();
     };
   }
 
-  private MetadataCommand ofNodes() {
+  private ClusterMetadataCommand ofNodes() {
     return switch (random.nextInt(8)) {
-      case 0 -> new MetadataCommand.RemoveNode(node());
+      case 0 -> new ClusterMetadataCommand.RemoveNode(node());
       case 1, 2 ->
-          new MetadataCommand.SetMode(
+          new ClusterMetadataCommand.SetMode(
               node(), rarely() ? pick(List.of(NodeMode.values())) : NodeMode.IN_SERVICE);
-      case 3 -> new MetadataCommand.SetRepair(random.nextBoolean(), random.nextInt(-1, 9));
+      case 3 -> new ClusterMetadataCommand.SetRepair(random.nextBoolean(), random.nextInt(-1, 9));
       case 4 ->
-          new MetadataCommand.SetProfile(
+          new ClusterMetadataCommand.SetProfile(
               rarely() ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT);
-      default -> new MetadataCommand.SetLiveness(node(), random.nextInt(3) > 0);
+      default -> new ClusterMetadataCommand.SetLiveness(node(), random.nextInt(3) > 0);
     };
   }
 
-  private MetadataCommand report() {
+  private ClusterMetadataCommand report() {
     var id = node();
     var node =
         new ModelDatanode(id, "h" + id.hashCode() % 3, "z", TINY, random.nextInt(4, 24) * EXTENT);
@@ -106,10 +106,10 @@ final class RandomCommandGenerator {
         rarely()
             ? null
             : new DatanodeStatus.TierUsage(8 * EXTENT, random.nextLong(8 * EXTENT), 0, 0);
-    var usages = new ArrayList<MetadataCommand.ReplicaUsage>();
+    var usages = new ArrayList<ClusterMetadataCommand.ReplicaUsage>();
     for (var extent : state.extentsOn(id, 0, 100)) {
       usages.add(
-          new MetadataCommand.ReplicaUsage(
+          new ClusterMetadataCommand.ReplicaUsage(
               extent.pid(),
               random.nextInt(5),
               extent.thin() != rarely(),
@@ -117,71 +117,71 @@ final class RandomCommandGenerator {
               random.nextInt(3),
               random.nextInt(5)));
     }
-    return new MetadataCommand.ReportDatanode(
+    return new ClusterMetadataCommand.ReportDatanode(
         node.report(0).status(), state.lastCommandIndex() - random.nextInt(4), usages);
   }
 
-  private MetadataCommand ofReplicas() {
+  private ClusterMetadataCommand ofReplicas() {
     var extents = state.extentsOn(node(), 0, 100);
     if (extents.isEmpty()) {
       return report();
     }
     var extent = pick(extents);
     return switch (random.nextInt(6)) {
-      case 0 -> new MetadataCommand.AddReplica(extent.pid(), node());
-      case 1 -> new MetadataCommand.DropReplica(extent.pid(), extent.version(), node(), rarely());
-      case 2 -> new MetadataCommand.AbortOpen(extent.pid(), extent.version());
+      case 0 -> new ClusterMetadataCommand.AddReplica(extent.pid(), node());
+      case 1 -> new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node(), rarely());
+      case 2 -> new ClusterMetadataCommand.AbortOpen(extent.pid(), extent.version());
       default ->
-          new MetadataCommand.MarkReplicaCurrent(
+          new ClusterMetadataCommand.MarkReplicaCurrent(
               extent.pid(), extent.version(), pick(extent.located()));
     };
   }
 
-  private MetadataCommand salvage() {
+  private ClusterMetadataCommand salvage() {
     var volume = volume();
     var pids =
         state.slots(volume, 0, 100).stream()
-            .map(ExtentSlot::pid)
+            .map(ExtentMapEntry::pid)
             .filter(_ -> random.nextBoolean())
             .toList();
-    return new MetadataCommand.Salvage(volume, pids, random.nextBoolean());
+    return new ClusterMetadataCommand.Salvage(volume, pids, random.nextBoolean());
   }
 
-  private MetadataCommand ofRecovery() {
+  private ClusterMetadataCommand ofRecovery() {
     var recovering = state.recoveringExtents(0, 100);
     if (recovering.isEmpty()) {
       return ofLeaseHolder();
     }
     var extent = pick(recovering);
     if (rarely()) {
-      return new MetadataCommand.MarkLost(extent.pid(), extent.version());
+      return new ClusterMetadataCommand.MarkLost(extent.pid(), extent.version());
     }
     return extent.pendingGeneration() == 0
-        ? new MetadataCommand.BeginRecovery(recovering.stream().map(ExtentMetadata::pid).toList())
-        : new MetadataCommand.CommitRecovery(
+        ? new ClusterMetadataCommand.BeginRecovery(recovering.stream().map(ExtentMetadata::pid).toList())
+        : new ClusterMetadataCommand.CommitRecovery(
             extent.pendingGeneration(),
             recovering.stream()
-                .map(each -> new MetadataCommand.RecoveredExtent(each.pid(), some(each.current())))
+                .map(each -> new ClusterMetadataCommand.RecoveredExtent(each.pid(), some(each.current())))
                 .toList());
   }
 
-  private MetadataCommand ofLeaseHolder() {
+  private ClusterMetadataCommand ofLeaseHolder() {
     if (state.leases().isEmpty()) {
-      return new MetadataCommand.GrantLease(volume(), "g", "g:1", 1, ++counter);
+      return new ClusterMetadataCommand.GrantLease(volume(), "g", "g:1", 1, ++counter);
     }
     var lease = pick(state.leases()).lease();
     var active = state.activeExtents(lease.volume());
     var slots = state.slots(lease.volume(), 0, 100);
     if (random.nextInt(8) == 0) {
-      return new MetadataCommand.EndLease(lease.volume(), lease.epoch());
+      return new ClusterMetadataCommand.EndLease(lease.volume(), lease.epoch());
     }
     if (active.isEmpty() || rarely()) {
-      return new MetadataCommand.BeginOpen(
+      return new ClusterMetadataCommand.BeginOpen(
           lease.volume(), lease.epoch(), random.nextInt(slots.size() + 1));
     }
     var extent = pick(active);
     if (extent.pendingGeneration() == 0) {
-      return new MetadataCommand.CloseExtents(
+      return new ClusterMetadataCommand.CloseExtents(
           lease.volume(), lease.epoch(), List.of(extent.pid()), List.of(extent.generation()));
     }
     int slot =
@@ -191,7 +191,7 @@ final class RandomCommandGenerator {
             .orElseThrow()
             .index();
     var current = some(extent.written() && !rarely() ? extent.current() : extent.located());
-    return new MetadataCommand.CommitOpen(
+    return new ClusterMetadataCommand.CommitOpen(
         lease.volume(), lease.epoch(), slot, extent.pid(), extent.pendingGeneration(), current);
   }
 

@@ -22,7 +22,7 @@ class SpaceAccountingExampleTest {
 
   @Test
   void theReplayProfileGivesTheEightRowsAndAllExtents() {
-    cluster.apply(new MetadataCommand.SetProfile(SpaceAccountingProfile.REPLAY));
+    cluster.apply(new ClusterMetadataCommand.SetProfile(SpaceAccountingProfile.REPLAY));
     createAndWrite();
     assertRow("6442450944 3221225472 0 0/6442450944");
     assertExtents(12, false);

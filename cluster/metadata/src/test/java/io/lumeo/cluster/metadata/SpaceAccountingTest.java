@@ -34,7 +34,7 @@ class SpaceAccountingTest {
     cluster.assertRejected(Code.NO_SPACE, new ClusterVolumeChange.Grow("#v", 9 * EXTENT));
     cluster.change(create("thin", 100 * EXTENT, options(2, false)));
     cluster.assertRejected(
-        Code.NO_SPACE, new MetadataCommand.BeginOpen("#thin", cluster.attach("thin"), 0));
+        Code.NO_SPACE, new ClusterMetadataCommand.BeginOpen("#thin", cluster.attach("thin"), 0));
   }
 
   @Test

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
@@ -53,7 +53,7 @@ public final class CertificateRenewer {
   /// A list that could not be saved is fetched again. Heartbeats already report unreachable
   /// masters.
   private void fetchRevocations() {
-    var request = new AdminRequest.ListEnrolledPeers(digest);
+    var request = new ClusterAdminRequest.ListEnrolledPeers(digest);
     loop.onComplete(
         masters.call(request, FETCH_ATTEMPT, Duration.ZERO).thenCompose(this::applyRevocations),
         _ -> loop.schedule(FETCH_PERIOD, this::fetchRevocations),
@@ -63,7 +63,7 @@ public final class CertificateRenewer {
         });
   }
 
-  private CompletableFuture<Ack> applyRevocations(AdminRequest.EnrolledPeerList reply) {
+  private CompletableFuture<Ack> applyRevocations(ClusterAdminRequest.EnrolledPeerList reply) {
     masters.updateAddresses(reply.masters());
     if (reply.enrolled().isEmpty()) {
       return CompletableFuture.completedFuture(Ack.OK);

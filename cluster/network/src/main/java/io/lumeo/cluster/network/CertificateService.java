@@ -1,6 +1,6 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -51,7 +51,7 @@ public final class CertificateService implements RpcHandler {
 
   @Override
   public CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request) {
-    if (request instanceof AdminRequest.Revoke revocation) {
+    if (request instanceof ClusterAdminRequest.Revoke revocation) {
       return revoke(from, revocation);
     }
     if (!(request instanceof JoinRequest joinRequest)) {
@@ -74,7 +74,7 @@ public final class CertificateService implements RpcHandler {
   }
 
   private CompletableFuture<? extends Record> revoke(
-      PeerIdentity from, AdminRequest.Revoke request) {
+      PeerIdentity from, ClusterAdminRequest.Revoke request) {
     try {
       CertificateSubject.validate(request.peer());
     } catch (ClusterException invalid) {
@@ -88,7 +88,7 @@ public final class CertificateService implements RpcHandler {
     }
     return delegate
         .handle(from, request)
-        .thenApply(AdminRequest.EnrolledPeerList.class::cast)
+        .thenApply(ClusterAdminRequest.EnrolledPeerList.class::cast)
         .thenApply(reply -> {
           revoked.add(reply.enrolled());
           return reply;

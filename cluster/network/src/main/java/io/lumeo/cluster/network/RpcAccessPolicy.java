@@ -6,16 +6,16 @@ import static io.lumeo.cluster.protocol.PeerIdentity.Role.DATANODE;
 import static io.lumeo.cluster.protocol.PeerIdentity.Role.GATEWAY;
 import static io.lumeo.cluster.protocol.PeerIdentity.Role.MASTER;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 
 /// Defines which roles may send and serve each request. An administrator may act as a gateway to
@@ -37,15 +37,15 @@ final class RpcAccessPolicy {
           DatanodeRequest.CheckHistory _,
           GatewayRequest<?> _ ->
           role == MASTER;
-      case DatanodeRequest<?> _, JoinRequest.RenewCertificate _, AdminRequest.ListEnrolledPeers _ ->
+      case DatanodeRequest<?> _, JoinRequest.RenewCertificate _, ClusterAdminRequest.ListEnrolledPeers _ ->
           role != ANONYMOUS;
       case MasterRequest.Heartbeat beat ->
           from.equals(new PeerIdentity(DATANODE, beat.status().node()));
       case MasterRequest.RenewLeases renew -> isGateway(from, renew.status());
       case MasterRequest.AcquireLease acquire -> isGateway(from, acquire.gateway());
-      case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
-      case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
-      case FileRequest<?> file ->
+      case MasterRequest<?> _, ClusterAdminRequest.ListVolumes _ -> gateway;
+      case ClusterAdminRequest<?> _ -> role == ADMIN || role == MASTER;
+      case ClusterFileRequest<?> file ->
           role == ADMIN
               || role == MASTER
               || (role == GATEWAY && isForGateways(file))
@@ -58,30 +58,30 @@ final class RpcAccessPolicy {
     return switch (request) {
       case DatanodeRequest<?> _ -> role == DATANODE;
       case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
-      case MasterRequest<?> _, AdminRequest<?> _, FileRequest<?> _, JoinRequest _ -> role == MASTER;
+      case MasterRequest<?> _, ClusterAdminRequest<?> _, ClusterFileRequest<?> _, JoinRequest _ -> role == MASTER;
     };
   }
 
   /// A gateway serves files and buckets. It may fetch an access key to verify a signature, but
   /// cannot list keys or change keys or rules.
-  private static boolean isForGateways(FileRequest<?> request) {
+  private static boolean isForGateways(ClusterFileRequest<?> request) {
     return switch (request) {
-      case FileRequest.ApplyChange(_, FileChange.SetRule _),
-          FileRequest.ApplyChange(_, FileChange.RemoveRule _) ->
+      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetRule _),
+          ClusterFileRequest.ApplyChange(_, ClusterFileChange.RemoveRule _) ->
           false;
-      case FileRequest.ApplyChange(_, FileChange.SetProperty change) ->
+      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->
           change.key().startsWith(S3PropertyKeys.BUCKET)
               || change.key().startsWith(S3PropertyKeys.VERSIONING);
-      case FileRequest.ListProperties page -> page.prefix().startsWith(S3PropertyKeys.BUCKET);
+      case ClusterFileRequest.ListProperties page -> page.prefix().startsWith(S3PropertyKeys.BUCKET);
       default -> true;
     };
   }
 
-  private static boolean isForDatanode(String node, FileRequest<?> request) {
+  private static boolean isForDatanode(String node, ClusterFileRequest<?> request) {
     var own = DatanodePropertyKeys.counters(node);
     return switch (request) {
-      case FileRequest.GetProperty(var key) -> key.equals(own);
-      case FileRequest.ApplyChange(_, FileChange.SetProperty change) -> change.key().equals(own);
+      case ClusterFileRequest.GetProperty(var key) -> key.equals(own);
+      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) -> change.key().equals(own);
       default -> false;
     };
   }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -53,21 +53,21 @@ class CertificatesTest {
     token = JoinToken.parse(JoinToken.create(nodes.enroll(Role.ADMIN, "admin")) + "\n");
     RpcHandler others =
         (_, request) -> {
-          if (request instanceof AdminRequest.GetStatus) {
+          if (request instanceof ClusterAdminRequest.GetStatus) {
             statusAsked.complete(Ack.OK);
             return new CompletableFuture<Ack>();
           }
-          if (request instanceof AdminRequest.Revoke(var peer)) {
+          if (request instanceof ClusterAdminRequest.Revoke(var peer)) {
             return completedFuture(
-                new AdminRequest.EnrolledPeerList(
+                new ClusterAdminRequest.EnrolledPeerList(
                     List.of(new EnrolledPeer(peer, ++revocations)), List.of()));
           }
-          if (request instanceof AdminRequest.ListEnrolledPeers) {
+          if (request instanceof ClusterAdminRequest.ListEnrolledPeers) {
             return completedFuture(
-                new AdminRequest.EnrolledPeerList(
+                new ClusterAdminRequest.EnrolledPeerList(
                     List.of(new EnrolledPeer(DATANODE, revocations)), List.of()));
           }
-          return request instanceof AdminRequest.ScanSpace
+          return request instanceof ClusterAdminRequest.ScanSpace
               ? completedFuture(Ack.OK)
               : ClusterException.<Ack>failure(Code.REFUSED, "not that");
         };
@@ -260,7 +260,7 @@ class CertificatesTest {
         .isEqualTo(Code.DENIED);
     assertThat(
             TlsNodeFixture.failureOf(
-                    network.call(master, new AdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
+                    network.call(master, new ClusterAdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
                 .code())
         .isEqualTo(Code.DENIED);
     assertThat(TlsNodeFixture.failureOf(revoke(PeerIdentity.FIRST_ADMIN)).code())
@@ -286,7 +286,7 @@ class CertificatesTest {
   private CompletableFuture<?> revoke(PeerIdentity peer) throws IOException {
     return nodes
         .network(NodeCredentials.load(dir.resolve("admin")))
-        .call(master, new AdminRequest.Revoke(peer), HANG);
+        .call(master, new ClusterAdminRequest.Revoke(peer), HANG);
   }
 
   @ParameterizedTest
@@ -312,19 +312,19 @@ class CertificatesTest {
   @Test
   void anAdminClientWaitsForAnswersUntilItIsClosed() throws IOException {
     var directory = dir.resolve("admin");
-    AdminClient.setMasters(directory, List.of());
-    assertThatThrownBy(() -> AdminClient.open(directory)).hasMessageContaining("lists no masters");
-    AdminClient.setMasters(directory, List.of(master));
+    ClusterAdminClient.setMasters(directory, List.of());
+    assertThatThrownBy(() -> ClusterAdminClient.open(directory)).hasMessageContaining("lists no masters");
+    ClusterAdminClient.setMasters(directory, List.of(master));
 
-    var client = AdminClient.open(directory);
-    assertThat(client.call(new AdminRequest.ScanSpace(), HANG, HANG)).isEqualTo(Ack.OK);
-    assertThatThrownBy(() -> client.call(master, new AdminRequest.Rebalance(true), HANG))
+    var client = ClusterAdminClient.open(directory);
+    assertThat(client.call(new ClusterAdminRequest.ScanSpace(), HANG, HANG)).isEqualTo(Ack.OK);
+    assertThatThrownBy(() -> client.call(master, new ClusterAdminRequest.Rebalance(true), HANG))
         .hasMessage("not that");
     var closed = statusAsked.thenRunAsync(client::close);
-    assertThatThrownBy(() -> client.call(new AdminRequest.GetStatus(false), HANG, HANG))
+    assertThatThrownBy(() -> client.call(new ClusterAdminRequest.GetStatus(false), HANG, HANG))
         .hasMessageContaining("is closed");
     closed.join();
-    assertThatThrownBy(() -> client.call(new AdminRequest.ScanSpace()))
+    assertThatThrownBy(() -> client.call(new ClusterAdminRequest.ScanSpace()))
         .hasMessageContaining("is closed");
   }
 }

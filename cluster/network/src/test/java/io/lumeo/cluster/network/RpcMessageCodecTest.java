@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -63,7 +63,7 @@ class RpcMessageCodecTest {
             1, new ClusterException(ClusterException.Code.NOT_LEADER, "not here", "m2:9000"));
     var failure =
         ClusterException.of(
-            catchThrowable(() -> RpcMessageCodec.reply(frame, new AdminRequest.ScanSpace())));
+            catchThrowable(() -> RpcMessageCodec.reply(frame, new ClusterAdminRequest.ScanSpace())));
     assertThat(failure).hasMessage("not here");
     assertThat(failure.code()).isEqualTo(ClusterException.Code.NOT_LEADER);
     assertThat(failure.leader()).isEqualTo("m2:9000");
@@ -74,7 +74,7 @@ class RpcMessageCodecTest {
     assertThatThrownBy(() ->
             RpcMessageCodec.reply(
                 RpcMessageCodec.reply(1, Ack.OK, WireSchema.CURRENT),
-                new AdminRequest.GetStatus(false)))
+                new ClusterAdminRequest.GetStatus(false)))
         .hasMessageContaining("does not match the request");
   }
 

@@ -13,15 +13,15 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.VolumeLease;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.testing.RecordSamples;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -177,12 +177,12 @@ class TlsRpcTransportTest {
     var gateway = new PeerIdentity(Role.GATEWAY, "g");
     for (var request :
         List.<ClusterRequest<?>>of(
-            change(new FileChange.SetProperty("s3/key/LUMEO1", null, "an administrator's")),
-            change(new FileChange.SetProperty("s3/key/LUMEO1", "an administrator's", null)),
-            change(new FileChange.SetRule(DirectoryRule.DEFAULT)),
-            change(new FileChange.RemoveRule("bucket/")),
-            new FileRequest.ListProperties("s3/key/", "", 1),
-            new FileRequest.ListProperties("s3/", "s3/bucket/", 1))) {
+            change(new ClusterFileChange.SetProperty("s3/key/LUMEO1", null, "an administrator's")),
+            change(new ClusterFileChange.SetProperty("s3/key/LUMEO1", "an administrator's", null)),
+            change(new ClusterFileChange.SetRule(DirectoryStorageRule.DEFAULT)),
+            change(new ClusterFileChange.RemoveRule("bucket/")),
+            new ClusterFileRequest.ListProperties("s3/key/", "", 1),
+            new ClusterFileRequest.ListProperties("s3/", "s3/bucket/", 1))) {
       assertThat(RpcAccessPolicy.maySend(gateway, request)).as("%s", request).isFalse();
       assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.ADMIN, "a"), request))
           .as("%s", request)
@@ -190,11 +190,11 @@ class TlsRpcTransportTest {
     }
     assertThat(
             List.<ClusterRequest<?>>of(
-                change(new FileChange.SetProperty("s3/bucket/b", null, "now")),
-                change(new FileChange.EnableVersioning("b")),
-                change(new FileChange.EndVersioning("b")),
-                new FileRequest.ListProperties("s3/bucket/", "", 1),
-                new FileRequest.GetProperty("s3/key/LUMEO1")))
+                change(new ClusterFileChange.SetProperty("s3/bucket/b", null, "now")),
+                change(new ClusterFileChange.EnableVersioning("b")),
+                change(new ClusterFileChange.EndVersioning("b")),
+                new ClusterFileRequest.ListProperties("s3/bucket/", "", 1),
+                new ClusterFileRequest.GetProperty("s3/key/LUMEO1")))
         .allMatch(request -> RpcAccessPolicy.maySend(gateway, request));
   }
 
@@ -204,19 +204,19 @@ class TlsRpcTransportTest {
     for (var key : List.of(own, DatanodePropertyKeys.counters("d10"), "s3/key/LUMEO1")) {
       for (var request :
           List.<ClusterRequest<?>>of(
-              new FileRequest.GetProperty(key),
-              change(new FileChange.SetProperty(key, null, "")))) {
+              new ClusterFileRequest.GetProperty(key),
+              change(new ClusterFileChange.SetProperty(key, null, "")))) {
         assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.DATANODE, "d1"), request))
             .as("%s", request)
             .isEqualTo(key.equals(own));
       }
     }
-    var forged = change(new FileChange.SetProperty(own, null, ""));
+    var forged = change(new ClusterFileChange.SetProperty(own, null, ""));
     assertThat(RpcAccessPolicy.maySend(new PeerIdentity(Role.GATEWAY, "d1"), forged)).isFalse();
   }
 
-  private static FileRequest.ApplyChange change(FileChange change) {
-    return new FileRequest.ApplyChange(1, change);
+  private static ClusterFileRequest.ApplyChange change(ClusterFileChange change) {
+    return new ClusterFileRequest.ApplyChange(1, change);
   }
 
   @Test

@@ -7,7 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests connections between different versions.
 class VersionNegotiationTest {
   private static final ProtocolVersion OWN = ProtocolVersion.CURRENT;
-  private static final AdminRequest.GetStatus STATUS = new AdminRequest.GetStatus(false);
+  private static final ClusterAdminRequest.GetStatus STATUS = new ClusterAdminRequest.GetStatus(false);
   private static final ClusterStatus ANSWER = RecordSamples.of(ClusterStatus.class).getFirst();
 
   @TempDir Path dir;

@@ -3,7 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.problem.UnknownValue;
+import io.lumeo.problem.EnumFallback;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -69,7 +69,7 @@ final class WireFormat {
 
   private void describe(Class<?> type, String name) {
     if (Arrays.stream(type.getFields())
-        .anyMatch(it -> it.isAnnotationPresent(UnknownValue.class))) {
+        .anyMatch(it -> it.isAnnotationPresent(EnumFallback.class))) {
       add("extensible", name);
     } else if (type.isEnum()) {
       var constants = type.getEnumConstants();

@@ -1,15 +1,15 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RequestLog.Kind;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -37,7 +37,7 @@ record AuditLoggingService(
       return reply;
     }
     var operation =
-        request instanceof FileRequest.ApplyChange(_, var fileChange) ? fileChange : request;
+        request instanceof ClusterFileRequest.ApplyChange(_, var fileChange) ? fileChange : request;
     return reply.whenComplete((_, failure) ->
         log.add(
             new RequestLog.Entry(
@@ -54,81 +54,81 @@ record AuditLoggingService(
 
   private Optional<AuditEvent> eventFor(ClusterRequest<?> request) {
     return switch (request) {
-      case AdminRequest<?> adminRequest -> eventFor(adminRequest);
-      case FileRequest.ApplyChange(_, var change) -> eventFor(change);
-      case FileRequest.SealForEncoding _, FileRequest.Collect _ -> audited("", Map.of());
-      case FileRequest.RepairFragment(var pid) -> audited(Long.toString(pid), Map.of());
+      case ClusterAdminRequest<?> adminRequest -> eventFor(adminRequest);
+      case ClusterFileRequest.ApplyChange(_, var change) -> eventFor(change);
+      case ClusterFileRequest.SealForEncoding _, ClusterFileRequest.Collect _ -> audited("", Map.of());
+      case ClusterFileRequest.RepairFragment(var pid) -> audited(Long.toString(pid), Map.of());
       default -> Optional.empty();
     };
   }
 
-  private static Optional<AuditEvent> eventFor(AdminRequest<?> request) {
+  private static Optional<AuditEvent> eventFor(ClusterAdminRequest<?> request) {
     return switch (request) {
-      case AdminRequest.Submit(_, var change) -> audited("", Map.of("change", change));
-      case AdminRequest.Salvage it ->
+      case ClusterAdminRequest.Submit(_, var change) -> audited("", Map.of("change", change));
+      case ClusterAdminRequest.Salvage it ->
           audited(it.volume(), Map.of("extents", it.pids(), "discard", it.discard()));
-      case AdminRequest.SetSpaceProfile(var replay) -> audited("", Map.of("replay", replay));
-      case AdminRequest.SetMode(var node, var mode) -> audited(node, Map.of("mode", mode));
-      case AdminRequest.RemoveNode(var node) -> audited(node, Map.of());
-      case AdminRequest.Rebalance(var running) -> audited("", Map.of("running", running));
-      case AdminRequest.LimitRepair(var limit) -> audited("", Map.of("bytesPerSecond", limit));
-      case AdminRequest.AddMaster(var member) -> audited(member.node(), Map.of("member", member));
-      case AdminRequest.RemoveMaster(var node) -> audited(node, Map.of());
-      case AdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
-      case AdminRequest.AddToken it ->
+      case ClusterAdminRequest.SetSpaceProfile(var replay) -> audited("", Map.of("replay", replay));
+      case ClusterAdminRequest.SetMode(var node, var mode) -> audited(node, Map.of("mode", mode));
+      case ClusterAdminRequest.RemoveNode(var node) -> audited(node, Map.of());
+      case ClusterAdminRequest.Rebalance(var running) -> audited("", Map.of("running", running));
+      case ClusterAdminRequest.LimitRepair(var limit) -> audited("", Map.of("bytesPerSecond", limit));
+      case ClusterAdminRequest.AddMaster(var member) -> audited(member.node(), Map.of("member", member));
+      case ClusterAdminRequest.RemoveMaster(var node) -> audited(node, Map.of());
+      case ClusterAdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
+      case ClusterAdminRequest.AddToken it ->
           audited("", Map.of("role", it.role(), "validFor", it.validFor()));
       // A backup is audited because it exposes the secrets of all access keys.
-      case AdminRequest.Backup it when it.offset() == 0 -> audited(it.id(), Map.of());
-      case AdminRequest.Restore(var without) when !without.isEmpty() ->
+      case ClusterAdminRequest.Backup it when it.offset() == 0 -> audited(it.id(), Map.of());
+      case ClusterAdminRequest.Restore(var without) when !without.isEmpty() ->
           audited("", Map.of("without", without));
-      case AdminRequest.Adopt it -> audited(it.orphanId(), Map.of("name", it.name()));
-      case AdminRequest.Discard(var found) -> audited(found, Map.of());
-      case AdminRequest.Backup _,
-          AdminRequest.ExplainSpace _,
-          AdminRequest.GetChunk _,
-          AdminRequest.GetVolumes _,
-          AdminRequest.HoldBackup _,
-          AdminRequest.ListChunks _,
-          AdminRequest.ListEnrolledPeers _,
-          AdminRequest.ListExtents _,
-          AdminRequest.ListUnreadableExtents _,
-          AdminRequest.ListVolumes _,
-          AdminRequest.PreviewChange _,
-          AdminRequest.Restore _,
-          AdminRequest.ScanSpace _,
-          AdminRequest.ScrubNode _,
-          AdminRequest.GetStatus _ ->
+      case ClusterAdminRequest.Adopt it -> audited(it.orphanId(), Map.of("name", it.name()));
+      case ClusterAdminRequest.Discard(var found) -> audited(found, Map.of());
+      case ClusterAdminRequest.Backup _,
+          ClusterAdminRequest.ExplainSpace _,
+          ClusterAdminRequest.GetChunk _,
+          ClusterAdminRequest.GetVolumes _,
+          ClusterAdminRequest.HoldBackup _,
+          ClusterAdminRequest.ListChunks _,
+          ClusterAdminRequest.ListEnrolledPeers _,
+          ClusterAdminRequest.ListExtents _,
+          ClusterAdminRequest.ListUnreadableExtents _,
+          ClusterAdminRequest.ListVolumes _,
+          ClusterAdminRequest.PreviewChange _,
+          ClusterAdminRequest.Restore _,
+          ClusterAdminRequest.ScanSpace _,
+          ClusterAdminRequest.ScrubNode _,
+          ClusterAdminRequest.GetStatus _ ->
           Optional.empty();
     };
   }
 
-  private Optional<AuditEvent> eventFor(FileChange change) {
+  private Optional<AuditEvent> eventFor(ClusterFileChange change) {
     return switch (change) {
-      case FileChange.SetRule(var rule) -> audited(rule.prefix(), Map.of("rule", rule));
-      case FileChange.RemoveRule(var prefix) -> audited(prefix, Map.of());
-      case FileChange.EnableVersioning(var bucket) -> audited(bucket, Map.of());
-      case FileChange.EndVersioning(var bucket) -> audited(bucket, Map.of());
+      case ClusterFileChange.SetRule(var rule) -> audited(rule.prefix(), Map.of("rule", rule));
+      case ClusterFileChange.RemoveRule(var prefix) -> audited(prefix, Map.of());
+      case ClusterFileChange.EnableVersioning(var bucket) -> audited(bucket, Map.of());
+      case ClusterFileChange.EndVersioning(var bucket) -> audited(bucket, Map.of());
       // Never the value, which for an access key holds its secret.
-      case FileChange.SetProperty(var key, var before, var after) ->
+      case ClusterFileChange.SetProperty(var key, var before, var after) ->
           audited(
               key, Map.of("is", after == null ? "removed" : before == null ? "new" : "changed"));
-      case FileChange.Put it -> accessed(it.path(), Map.of("etag", it.content().etag()));
-      case FileChange.Copy it -> accessed(it.path(), Map.of("source", it.source()));
-      case FileChange.Delete it -> accessed(it.path(), Map.of());
-      case FileChange.Restore(var path) -> accessed(path, Map.of());
-      case FileChange.BeginUpload it -> accessed(it.path(), Map.of());
-      case FileChange.Purge(var id) -> accessed(pathOfVersion(id), Map.of("version", id));
-      case FileChange.CompleteUpload it ->
+      case ClusterFileChange.Put it -> accessed(it.path(), Map.of("etag", it.content().etag()));
+      case ClusterFileChange.Copy it -> accessed(it.path(), Map.of("source", it.source()));
+      case ClusterFileChange.Delete it -> accessed(it.path(), Map.of());
+      case ClusterFileChange.Restore(var path) -> accessed(path, Map.of());
+      case ClusterFileChange.BeginUpload it -> accessed(it.path(), Map.of());
+      case ClusterFileChange.Purge(var id) -> accessed(pathOfVersion(id), Map.of("version", id));
+      case ClusterFileChange.CompleteUpload it ->
           accessed(pathOfUpload(it.upload()), Map.of("etag", it.etag()));
-      case FileChange.AbortUpload it -> accessed(pathOfUpload(it.upload()), Map.of());
-      case FileChange.AppendSpan _,
-          FileChange.CreateSegment _,
-          FileChange.DiscardPendingUpload _,
-          FileChange.DropSegment _,
-          FileChange.ExpireVersions _,
-          FileChange.MoveSpan _,
-          FileChange.PutPart _,
-          FileChange.SealSegment _ ->
+      case ClusterFileChange.AbortUpload it -> accessed(pathOfUpload(it.upload()), Map.of());
+      case ClusterFileChange.AppendSpan _,
+          ClusterFileChange.CreateSegment _,
+          ClusterFileChange.DiscardPendingUpload _,
+          ClusterFileChange.DropSegment _,
+          ClusterFileChange.ExpireVersions _,
+          ClusterFileChange.MoveSpan _,
+          ClusterFileChange.PutPart _,
+          ClusterFileChange.SealSegment _ ->
           Optional.empty();
     };
   }

@@ -2,7 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.ClusterJoinClient;
 import io.lumeo.cluster.network.JoinToken;
@@ -28,7 +28,7 @@ public record ClusterAdminDirectory(Path path) {
     path = path.toAbsolutePath().normalize();
   }
 
-  /// The directory for [AdminClient#open].
+  /// The directory for [ClusterAdminClient#open].
   public Path credentials() {
     return path.resolve("admin");
   }
@@ -82,7 +82,7 @@ public record ClusterAdminDirectory(Path path) {
     var addresses = new LinkedHashSet<String>();
     masters.forEach(master -> addresses.add(master.endpoint()));
     masters.forEach(master -> addresses.addAll(master.masters()));
-    AdminClient.setMasters(credentials(), List.copyOf(addresses));
+    ClusterAdminClient.setMasters(credentials(), List.copyOf(addresses));
     return ca.clusterUuid();
   }
 
@@ -99,7 +99,7 @@ public record ClusterAdminDirectory(Path path) {
         ClusterJoinClient.join(
             token, new PeerIdentity(PeerIdentity.Role.ADMIN, name), masters, credentials());
     write(configuration(), configurationText());
-    AdminClient.setMasters(credentials(), masters);
+    ClusterAdminClient.setMasters(credentials(), masters);
     return joined.clusterUuid();
   }
 

@@ -45,7 +45,7 @@ public final class ClusterNode implements Closeable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final Consumer<Throwable> onFatal;
-  private final RequestInterceptor interceptor;
+  private final TestRpcInterceptor interceptor;
   private final LongSupplier clock;
   private final RequestLog requests;
   private final Closer closer;
@@ -54,7 +54,7 @@ public final class ClusterNode implements Closeable {
   private ClusterNode(
       NodeConfiguration configuration,
       Consumer<Throwable> onFatal,
-      RequestInterceptor interceptor,
+      TestRpcInterceptor interceptor,
       LongSupplier clock) {
     this.clock = clock;
     this.interceptor = interceptor;
@@ -96,13 +96,13 @@ public final class ClusterNode implements Closeable {
   /// @throws StorageException.Busy if its directory or a port is in use
   public static ClusterNode start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    return start(configuration, onFatal, RequestInterceptor.NONE, System::nanoTime);
+    return start(configuration, onFatal, TestRpcInterceptor.NONE, System::nanoTime);
   }
 
   static ClusterNode start(
       NodeConfiguration configuration,
       Consumer<Throwable> onFatal,
-      RequestInterceptor interceptor,
+      TestRpcInterceptor interceptor,
       LongSupplier clock)
       throws IOException {
     var node = new ClusterNode(configuration, onFatal, interceptor, clock);

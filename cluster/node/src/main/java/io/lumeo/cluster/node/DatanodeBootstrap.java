@@ -64,7 +64,7 @@ final class DatanodeBootstrap implements NodeHealthReporter {
                 configuration.timings(),
                 role.maxConcurrentWrites(),
                 role.readThreads()),
-            new HistoryMarkerFile(
+            new RollbackMarkerFile(
                 configuration.dataDirectory(), configuration.id(), credentials.clusterUuid()),
             disks.working(),
             disks.unopened());

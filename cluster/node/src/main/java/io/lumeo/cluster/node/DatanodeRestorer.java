@@ -3,7 +3,7 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.BackupExtent;
 import io.lumeo.cluster.backup.DataBackupReader;
-import io.lumeo.cluster.backup.MetadataBackupImage;
+import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.datanode.OfflineReplicaRestorer;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -114,7 +114,7 @@ public final class DatanodeRestorer {
 
   /// A datanode without a certificate will join the cluster restored from this backup.
   private static void requireSameCluster(
-      NodeConfiguration node, MetadataBackupImage.BackupDescriptor backup) throws IOException {
+      NodeConfiguration node, MasterBackupContents.BackupDescriptor backup) throws IOException {
     if (NodeCredentials.exist(node.certificates())) {
       var own = NodeCredentials.load(node.certificates()).clusterUuid();
       if (!own.equals(backup.cluster())) {

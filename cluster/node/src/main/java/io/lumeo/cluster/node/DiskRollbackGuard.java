@@ -10,11 +10,11 @@ import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -92,7 +92,7 @@ final class DiskRollbackGuard implements RpcHandler {
   /// Checks with the masters now and then every few seconds.
   void check() {
     loop.onComplete(
-        call(new FileRequest.GetProperty(DatanodePropertyKeys.counters(node))),
+        call(new ClusterFileRequest.GetProperty(DatanodePropertyKeys.counters(node))),
         known -> compare(known.value()),
         this::onRequestFailed);
   }
@@ -188,11 +188,11 @@ final class DiskRollbackGuard implements RpcHandler {
   /// Publishes the counters before the first write, so that any copy from before this start is
   /// detected. After a failure the disks are still current, and the next check retries.
   private void publish(@Nullable String known, String counts) {
-    var change = new FileChange.SetProperty(DatanodePropertyKeys.counters(node), known, counts);
+    var change = new ClusterFileChange.SetProperty(DatanodePropertyKeys.counters(node), known, counts);
     CompletableFuture<?> published =
         counts.equals(known)
             ? completedFuture(Ack.OK)
-            : call(new FileRequest.ApplyChange(loop.random().nextLong(1, Long.MAX_VALUE), change));
+            : call(new ClusterFileRequest.ApplyChange(loop.random().nextLong(1, Long.MAX_VALUE), change));
     loop.onComplete(published, _ -> serveAndCheckAgain(), _ -> serveAndCheckAgain());
   }
 
@@ -205,7 +205,7 @@ final class DiskRollbackGuard implements RpcHandler {
     loop.schedule(RollbackDetectingStore.INTERVAL, this::check);
   }
 
-  private <R extends Record> CompletableFuture<R> call(FileRequest<R> request) {
+  private <R extends Record> CompletableFuture<R> call(ClusterFileRequest<R> request) {
     masters.updateAddresses(heartbeats.masters());
     return masters.callHedged(request, timings.heartbeat(), timings.down(), timings.heartbeat());
   }

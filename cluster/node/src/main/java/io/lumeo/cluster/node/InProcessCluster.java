@@ -28,12 +28,12 @@ public final class InProcessCluster implements Closeable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final LocalCluster layout;
-  private final RequestInterceptor interceptor;
+  private final TestRpcInterceptor interceptor;
   private final PauseExcludingClock clock = new PauseExcludingClock(System::nanoTime);
   private final Map<String, ClusterNode> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
-  private InProcessCluster(LocalCluster layout, RequestInterceptor interceptor) {
+  private InProcessCluster(LocalCluster layout, TestRpcInterceptor interceptor) {
     this.interceptor = interceptor;
     this.layout = layout;
   }
@@ -53,13 +53,13 @@ public final class InProcessCluster implements Closeable {
   ///
   /// @throws IOException if a node fails to start or the cluster does not become ready
   public static InProcessCluster start(LocalCluster layout) throws IOException {
-    return start(layout, RequestInterceptor.NONE);
+    return start(layout, TestRpcInterceptor.NONE);
   }
 
   /// Starts an existing cluster with a request interceptor.
   ///
   /// @throws IOException if a node fails to start or the cluster does not become ready
-  public static InProcessCluster start(LocalCluster layout, RequestInterceptor interceptor)
+  public static InProcessCluster start(LocalCluster layout, TestRpcInterceptor interceptor)
       throws IOException {
     var cluster = new InProcessCluster(layout, interceptor);
     try {
@@ -87,7 +87,7 @@ public final class InProcessCluster implements Closeable {
     return layout.directory().path();
   }
 
-  /// The directory for [AdminClient#open].
+  /// The directory for [ClusterAdminClient#open].
   public Path credentials() {
     return layout.directory().credentials();
   }

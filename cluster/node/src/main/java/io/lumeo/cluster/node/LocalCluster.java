@@ -1,8 +1,8 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
@@ -213,8 +213,8 @@ public final class LocalCluster {
   /// Returns the nodes that the leader does not consider up, except those that were ever revoked.
   ///
   /// @throws ClusterException if no leader responds
-  private List<String> missingNodes(AdminClient admin) throws IOException {
-    var status = admin.call(new AdminRequest.GetStatus(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
+  private List<String> missingNodes(ClusterAdminClient admin) throws IOException {
+    var status = admin.call(new ClusterAdminRequest.GetStatus(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
     var halted = status.haltReason();
     if (halted.isPresent()) {
       // Waiting does not help after a rollback.
@@ -233,7 +233,7 @@ public final class LocalCluster {
         .forEach(gateway -> present.add(gateway.node()));
     var removed =
         admin
-            .call(new AdminRequest.ListEnrolledPeers(-1), STATUS_TIMEOUT, STATUS_TIMEOUT)
+            .call(new ClusterAdminRequest.ListEnrolledPeers(-1), STATUS_TIMEOUT, STATUS_TIMEOUT)
             .enrolled()
             .stream()
             .filter(each -> each.revocations() > 0)
@@ -251,7 +251,7 @@ public final class LocalCluster {
   /// @throws StorageException.Failed with the missing nodes after `timeout`
   public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(100));
-    try (var admin = AdminClient.open(directory.credentials())) {
+    try (var admin = ClusterAdminClient.open(directory.credentials())) {
       String reason;
       do {
         try {

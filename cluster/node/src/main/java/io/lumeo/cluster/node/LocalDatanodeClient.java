@@ -1,6 +1,6 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -24,14 +24,14 @@ public final class LocalDatanodeClient implements AutoCloseable {
   private static final int PAGE_SIZE = 1000;
 
   private final NodeConfiguration configuration;
-  private final AdminClient client;
+  private final ClusterAdminClient client;
 
   /// Creates a client.
   ///
   /// @throws IOException if the datanode's certificate cannot be read
   public LocalDatanodeClient(NodeConfiguration configuration) throws IOException {
     this.configuration = configuration;
-    this.client = AdminClient.ofNode(configuration.certificates(), configuration.masters());
+    this.client = ClusterAdminClient.ofNode(configuration.certificates(), configuration.masters());
   }
 
   /// Runs a scrub and waits for it to finish.

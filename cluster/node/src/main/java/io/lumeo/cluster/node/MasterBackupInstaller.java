@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.MetadataBackupImage;
+import io.lumeo.cluster.backup.MasterBackupContents;
 import java.io.IOException;
 
 /// Unpacks a backup into a stopped master's data directory, to be restored at its next start.
@@ -12,7 +12,7 @@ public final class MasterBackupInstaller {
   ///
   /// @throws StorageException.Busy if the master is running
   /// @throws StorageException.InvalidArgument if it has existing state
-  public static void run(MetadataBackupImage saved, NodeConfiguration master) throws IOException {
+  public static void run(MasterBackupContents saved, NodeConfiguration master) throws IOException {
     try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
       if (MasterRestorer.hasLog(master)) {
         throw new StorageException.InvalidArgument(

@@ -11,18 +11,18 @@ import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.RaftRoutes;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateRenewer;
 import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.network.TlsRpcTransport;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.Problem;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class MasterBootstrap implements NodeHealthReporter {
             credentials.clusterUuid(),
             configuration.timings(),
             versions::minMasterVersion,
-            MetadataCommandCodec::requiredVersion);
+            ClusterMetadataCommandCodec::requiredVersion);
     // On the loop, where entries are being applied already.
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
@@ -131,7 +131,7 @@ final class MasterBootstrap implements NodeHealthReporter {
   private static void requestMembership(
       EventLoop loop, MasterClient others, ReplicatedLog.RaftMember self) {
     loop.onComplete(
-        others.call(new AdminRequest.AddMaster(self), JOIN_TIMEOUT, JOIN_TIMEOUT),
+        others.call(new ClusterAdminRequest.AddMaster(self), JOIN_TIMEOUT, JOIN_TIMEOUT),
         _ -> LOG.log(Level.INFO, "{0} joined the Raft group", self.node()),
         failure -> {
           LOG.log(Level.WARNING, "{0} is not a member yet: {1}", self.node(), failure.getMessage());
@@ -149,7 +149,7 @@ final class MasterBootstrap implements NodeHealthReporter {
         ? List.of("no leader is known")
         : master
             .rollbackWitness()
-            .map(ClusterProblems::rollbackDetected)
+            .map(ClusterProblemFactory::rollbackDetected)
             .map(Problem::message)
             .stream()
             .toList();

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.MetadataBackupImage;
+import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.master.MetadataBackup;
-import io.lumeo.cluster.metadata.DiskCounterRemover;
+import io.lumeo.cluster.master.MasterMetadataBackup;
+import io.lumeo.cluster.metadata.DiskRollbackCounterRemover;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -24,28 +24,28 @@ import java.util.Optional;
 /// state file is therefore renamed when the log is created, and deleted when the restore completes.
 record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentials) {
   private static final System.Logger LOG = System.getLogger(MasterRestorer.class.getName());
-  private static final String IN_PROGRESS_FILE = MetadataBackupImage.STATE + ".begun";
+  private static final String IN_PROGRESS_FILE = MasterBackupContents.STATE + ".begun";
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   /// To be called before the log is opened.
   ///
   /// @return empty if there is nothing to restore
-  Optional<MetadataBackup> begin(ConsensusProvider consensus) throws IOException {
-    var unpacked = directory().resolve(MetadataBackupImage.STATE);
+  Optional<MasterMetadataBackup> begin(ConsensusProvider consensus) throws IOException {
+    var unpacked = directory().resolve(MasterBackupContents.STATE);
     boolean isNew = Files.exists(unpacked);
     if (!isNew && Files.notExists(directory().resolve(IN_PROGRESS_FILE))) {
       return Optional.empty();
     }
     var saved =
-        MetadataBackupImage.read(directory(), isNew ? MetadataBackupImage.STATE : IN_PROGRESS_FILE);
+        MasterBackupContents.read(directory(), isNew ? MasterBackupContents.STATE : IN_PROGRESS_FILE);
     if (isNew) {
       bootstrapLog(consensus, saved.description());
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
     }
     LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
-    var image = DiskCounterRemover.removeFrom(ExtentGeometry.STANDARD, saved.image());
-    return Optional.of(new MetadataBackup(ExtentGeometry.STANDARD, image, revoked));
+    var image = DiskRollbackCounterRemover.removeFrom(ExtentGeometry.STANDARD, saved.image());
+    return Optional.of(new MasterMetadataBackup(ExtentGeometry.STANDARD, image, revoked));
   }
 
   /// Deletes the backup once the state has been restored from it. Must run on the event loop.
@@ -70,7 +70,7 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
 
   /// After `lumeo cluster init` the directory names the first members already.
   private void bootstrapLog(
-      ConsensusProvider consensus, MetadataBackupImage.BackupDescriptor backup) throws IOException {
+      ConsensusProvider consensus, MasterBackupContents.BackupDescriptor backup) throws IOException {
     var raft = configuration.raftDirectory();
     Files.createDirectories(raft);
     if (hasLog(configuration)) {
@@ -109,11 +109,11 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     }
   }
 
-  private boolean isOfThisCluster(MetadataBackupImage.BackupDescriptor backup) {
+  private boolean isOfThisCluster(MasterBackupContents.BackupDescriptor backup) {
     return backup.cluster().equals(credentials.clusterUuid());
   }
 
   private Path directory() {
-    return configuration.dataDirectory().resolve(MetadataBackupImage.DIRECTORY);
+    return configuration.dataDirectory().resolve(MasterBackupContents.DIRECTORY);
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.MetadataBackupImage;
+import io.lumeo.cluster.backup.MasterBackupContents;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -20,7 +20,7 @@ public final class MasterStateExporter {
   /// @throws StorageException.Busy if the master runs
   /// @throws StorageException.NotFound if it has no state
   /// @throws StorageException.Damaged if its log or snapshot is damaged
-  public static MetadataBackupImage read(NodeConfiguration master, boolean singleMaster)
+  public static MasterBackupContents read(NodeConfiguration master, boolean singleMaster)
       throws IOException {
     try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
       var cluster = NodeCredentials.load(master.certificates()).clusterUuid();
@@ -34,8 +34,8 @@ public final class MasterStateExporter {
       }
       var self = master.member((NodeConfiguration.MasterConfig) master.role());
       var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-      return MetadataBackupImage.ofState(
-          new MetadataBackupImage.BackupDescriptor(
+      return MasterBackupContents.ofState(
+          new MasterBackupContents.BackupDescriptor(
               cluster, now, singleMaster ? List.of(self) : members),
           machine.state());
     }

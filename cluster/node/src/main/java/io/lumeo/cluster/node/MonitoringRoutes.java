@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.BodyType;
+import io.lumeo.http.HttpBodyType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -46,14 +46,14 @@ final class MonitoringRoutes {
                 "/metrics",
                 "Get this node's Prometheus metrics.",
                 _ -> onLoop(this::metrics))
-            .produces(BodyType.other(PROMETHEUS))
+            .produces(HttpBodyType.other(PROMETHEUS))
             .permitAll(),
         ApiRoute.of(
                 "GET",
                 "/api/v1/health",
                 "Get this node's health; returns 503 if it is unhealthy.",
                 _ -> onLoop(() -> health(report.problems())))
-            .produces(BodyType.one(NodeHealth.class))
+            .produces(HttpBodyType.one(NodeHealth.class))
             .permitAll());
   }
 

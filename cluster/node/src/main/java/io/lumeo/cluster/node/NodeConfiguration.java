@@ -77,7 +77,7 @@ public record NodeConfiguration(
   /// @param nbdAddress on loopback; null for the socket alone
   /// @param s3 null if it serves none
   public record GatewayConfig(
-      Path nbdSocket, @Nullable InetSocketAddress nbdAddress, @Nullable S3Endpoint s3)
+      Path nbdSocket, @Nullable InetSocketAddress nbdAddress, @Nullable S3ListenerConfig s3)
       implements RoleConfig {}
 
   /// A disk of a datanode.
@@ -247,6 +247,6 @@ public record NodeConfiguration(
           "must be a loopback address because NBD is unauthenticated; listen on 127.0.0.1"
               + " and run a gateway on each machine that uses volumes");
     }
-    return new GatewayConfig(socket, tcp, S3Endpoint.read(keys).orElse(null));
+    return new GatewayConfig(socket, tcp, S3ListenerConfig.read(keys).orElse(null));
   }
 }

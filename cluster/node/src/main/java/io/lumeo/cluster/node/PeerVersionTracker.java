@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
@@ -113,7 +113,7 @@ final class PeerVersionTracker {
               .protocol()
               .conflictWith(ProtocolVersion.CURRENT)
               .ifPresent(
-                  reason -> problems.add(ClusterProblems.protocolConflict(node, software, reason)));
+                  reason -> problems.add(ClusterProblemFactory.protocolConflict(node, software, reason)));
         });
     problems.addAll(status.problems());
     return JsonRecordMapper.with(

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -105,7 +105,7 @@ record RaftLogOpener(
         configuration.id(),
         RemedyAction.EXPLAIN_MASTER_EXPORT.of().command());
     var masters = new MasterClient(loop, network, others());
-    var removal = new AdminRequest.RemoveMaster(configuration.id());
+    var removal = new ClusterAdminRequest.RemoveMaster(configuration.id());
     var retries = new RetryWindow(REMOVAL_TIMEOUT, Duration.ofMillis(500));
     while (true) {
       try {

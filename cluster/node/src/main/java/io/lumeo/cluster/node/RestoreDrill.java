@@ -3,12 +3,12 @@ package io.lumeo.cluster.node;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.backup.DataBackupReader;
-import io.lumeo.cluster.backup.MetadataBackupImage;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.backup.MasterBackupContents;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -40,7 +40,7 @@ public final class RestoreDrill {
   public record DrillStep(String description, Duration duration) {}
 
   private final DataBackupReader backup;
-  private final MetadataBackupImage saved;
+  private final MasterBackupContents saved;
   private final LocalCluster layout;
   private final Consumer<DrillStep> steps;
   private final ProgressMonitor progress;
@@ -70,7 +70,7 @@ public final class RestoreDrill {
       DataBackupReader backup, Path scratch, Consumer<DrillStep> steps, ProgressMonitor progress)
       throws IOException {
     var directory = Files.createTempDirectory(scratch, "drill");
-    try (var _ = (Closeable) () -> BackupDirectories.delete(directory)) {
+    try (var _ = (Closeable) () -> BackupWorkDirectories.delete(directory)) {
       new RestoreDrill(backup, directory, steps, progress).run();
     }
   }
@@ -85,7 +85,7 @@ public final class RestoreDrill {
     completeStep(
         "verified the checksums and restored %d extents (%s)"
             .formatted(restored.restored(), HumanFormat.approximateBytes(backup.sizeBytes())));
-    try (var admin = AdminClient.open(layout.directory().credentials());
+    try (var admin = ClusterAdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
       var checks = new RestoreDrillVerifier(backup, saved.state(), admin, progress);
       checks.compareReplicas(layout.node(DATANODE).endpoint());
@@ -118,13 +118,13 @@ public final class RestoreDrill {
         node, "role", JsonRecordMapper.with(role, "disks", List.of(enlarged)));
   }
 
-  private RestoreReport restoreMaster(AdminClient admin) throws IOException {
+  private MasterRestoreReport restoreMaster(ClusterAdminClient admin) throws IOException {
     var others = saved.state().nodes().stream().map(node -> node.id()).toList();
     var retries = new RetryWindow(TIMEOUT, POLL_INTERVAL);
     var without = List.<String>of();
     do {
       requireNoFatalFailure();
-      var report = admin.call(new AdminRequest.Restore(without), Duration.ofSeconds(15), TIMEOUT);
+      var report = admin.call(new ClusterAdminRequest.Restore(without), Duration.ofSeconds(15), TIMEOUT);
       if (report.finishedAt() != null) {
         return report;
       }

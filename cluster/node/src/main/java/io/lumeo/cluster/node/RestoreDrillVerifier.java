@@ -5,13 +5,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.DataBackupReader;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 /// Compares the cluster of a [RestoreDrill] with its backup. Each check throws
 /// [StorageException.Damaged] at the first difference.
 record RestoreDrillVerifier(
-    DataBackupReader backup, ClusterState saved, AdminClient admin, ProgressMonitor progress) {
+    DataBackupReader backup, ClusterState saved, ClusterAdminClient admin, ProgressMonitor progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE_SIZE = 1000;
 
@@ -59,7 +59,7 @@ record RestoreDrillVerifier(
   }
 
   /// A segment that an earlier restore holds is still held.
-  void checkRestoreReport(RestoreReport report) throws StorageException {
+  void checkRestoreReport(MasterRestoreReport report) throws StorageException {
     var differing =
         report.volumes().stream().filter(it -> !FileSegment.isHidden(it.name())).toList();
     require(differing.isEmpty(), "volumes differ from the metadata: " + differing);
@@ -72,7 +72,7 @@ record RestoreDrillVerifier(
     long count = 0;
     try (var files = ClusterFileStore.open(admin)) {
       long total = files.totals().files();
-      var query = FileQuery.of(FileQuery.Scope.CURRENT, "", "");
+      var query = FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "");
       while (query != null) {
         var page = files.list(query);
         for (var file : page.files()) {
@@ -109,19 +109,19 @@ record RestoreDrillVerifier(
     return volumes.size();
   }
 
-  private void compareTable(VolumeInfo volume, List<ExtentSlot> slots) throws IOException {
+  private void compareTable(VolumeInfo volume, List<ExtentMapEntry> slots) throws IOException {
     for (int first = 0; first < slots.size(); first += PAGE_SIZE) {
       var page =
-          admin.call(new AdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE)).extents();
+          admin.call(new ClusterAdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE)).extents();
       require(
-          pids(page.stream().map(AdminRequest.ExtentInfo::slot))
+          pids(page.stream().map(ClusterAdminRequest.ExtentInfo::slot))
               .equals(pids(slots.stream().skip(first).limit(PAGE_SIZE))),
           "the extent table of %s differs".formatted(volume.name()));
     }
   }
 
   /// Compares the first written extent, as read by a client.
-  private void compareFirstExtent(VolumeInfo volume, List<ExtentSlot> slots, BlockDevice device)
+  private void compareFirstExtent(VolumeInfo volume, List<ExtentMapEntry> slots, BlockDevice device)
       throws IOException {
     var slot = slots.stream().filter(it -> it.generation() > 0).findFirst().orElse(null);
     if (slot == null) {
@@ -144,8 +144,8 @@ record RestoreDrillVerifier(
         });
   }
 
-  private static List<Long> pids(Stream<ExtentSlot> slots) {
-    return slots.map(ExtentSlot::pid).toList();
+  private static List<Long> pids(Stream<ExtentMapEntry> slots) {
+    return slots.map(ExtentMapEntry::pid).toList();
   }
 
   private void require(boolean condition, String message) throws StorageException {

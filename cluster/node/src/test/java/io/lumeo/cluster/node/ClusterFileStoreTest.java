@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
@@ -43,7 +43,7 @@ class ClusterFileStoreTest {
 
   @TempDir static Path directory;
   private static InProcessCluster cluster;
-  private static AdminClient admin;
+  private static ClusterAdminClient admin;
   private static ClusterFileStore files;
 
   @BeforeAll
@@ -57,7 +57,7 @@ class ClusterFileStoreTest {
       Files.writeString(file, Files.readString(file).replace("{", trust));
     }
     cluster = InProcessCluster.start(LocalCluster.open(own));
-    admin = AdminClient.open(cluster.credentials());
+    admin = ClusterAdminClient.open(cluster.credentials());
     files = ClusterFileStore.open(admin);
   }
 
@@ -80,12 +80,12 @@ class ClusterFileStoreTest {
         assertThat(other.read(put, 0, size).readAllBytes()).isEqualTo(bytes);
         assertThat(other.read(put, size / 3, size - size / 3).readAllBytes())
             .isEqualTo(Arrays.copyOfRange(bytes, size / 3, size));
-        assertThat(other.verify(put, _ -> {})).noneMatch(FileDefect::damaged);
+        assertThat(other.verify(put, _ -> {})).noneMatch(DamagedFileRange::damaged);
       }
     }
     assertThat(files.head("sizes/0").orElseThrow().etag())
         .isEqualTo("d41d8cd98f00b204e9800998ecf8427e");
-    assertThat(admin.call(new AdminRequest.ListVolumes(null, 10, false)).volumes()).isEmpty();
+    assertThat(admin.call(new ClusterAdminRequest.ListVolumes(null, 10, false)).volumes()).isEmpty();
   }
 
   /// The manual gives this figure. Two in a row may be in different segments.
@@ -94,7 +94,7 @@ class ClusterFileStoreTest {
     var ends = new HashMap<Long, Integer>();
     for (int number = 0; ; number++) {
       var file = files.put("small/%033d".formatted(number), new ByteArrayInputStream(random(4096)));
-      var span = admin.call(new FileRequest.LocateSpans(file.id(), 0)).spans().getFirst();
+      var span = admin.call(new ClusterFileRequest.LocateSpans(file.id(), 0)).spans().getFirst();
       int end = span.offset() + span.lengthBytes();
       var before = ends.put(span.segment(), end);
       if (before != null) {
@@ -157,7 +157,7 @@ class ClusterFileStoreTest {
   @Test
   void aSegmentThatIsMostlyGarbageIsCompactedAndDeleted() throws IOException {
     var redundancy = new RedundancyPolicy(2, null);
-    files.setRule(new DirectoryRule("gc/", Duration.ZERO, Duration.ZERO, redundancy));
+    files.setRule(new DirectoryStorageRule("gc/", Duration.ZERO, Duration.ZERO, redundancy));
     var kept = random(MIB + 1);
     files.put("gc/kept", new ByteArrayInputStream(kept));
     files.put("gc/junk", new ByteArrayInputStream(random(2 * MIB)));
@@ -166,7 +166,7 @@ class ClusterFileStoreTest {
 
     assertThat(files.delete("gc/junk", FilePrecondition.NONE)).isEmpty();
     // The gateway may have taken the segment first; then the collection does not wait for it.
-    var ask = new AdminRequest.GetVolumes(List.of(FileSegment.volume(before)));
+    var ask = new ClusterAdminRequest.GetVolumes(List.of(FileSegment.volume(before)));
     await()
         .atMost(TestTimeouts.HANG)
         .until(() -> {
@@ -256,7 +256,7 @@ class ClusterFileStoreTest {
   }
 
   private static long segmentOf(FileVersion file) throws IOException {
-    var locate = new FileRequest.LocateSpans(file.id(), 0);
+    var locate = new ClusterFileRequest.LocateSpans(file.id(), 0);
     var page = admin.call(admin.masters().getFirst(), locate, Duration.ofMinutes(1));
     return page.spans().getFirst().segment();
   }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -40,12 +40,12 @@ class ClusterNodeTest {
   @Test
   void flushedDataSurvivesAFullRestartAndAppearsInMetrics() throws IOException {
     try (var cluster = InProcessCluster.start(directory, 1, 1, 1);
-        var admin = AdminClient.open(cluster.credentials())) {
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
       var options = new ClusterVolumeChange.Options(1, 1, false, null, false);
       var create =
           new ClusterVolumeChange.Create(
               UUID.randomUUID().toString(), "v", 1 << 20, options, new TreeSet<>());
-      patiently(admin, new AdminRequest.Submit("create", create));
+      patiently(admin, new ClusterAdminRequest.Submit("create", create));
       try (var client = connect(cluster)) {
         client.write(0, MemorySegment.ofArray(BYTES));
         client.flush();
@@ -90,7 +90,7 @@ class ClusterNodeTest {
   @Test
   void aMasterAndADatanodeJoinWithTokensThatWorkOnce() throws IOException {
     try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
-        var admin = AdminClient.open(cluster.credentials())) {
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
       var first = cluster.layout().node("master-1");
       var token = token(admin, PeerIdentity.Role.DATANODE);
 
@@ -106,7 +106,7 @@ class ClusterNodeTest {
       await()
           .atMost(TestTimeouts.HANG)
           .until(() -> {
-            var status = patiently(admin, new AdminRequest.GetStatus(false));
+            var status = patiently(admin, new ClusterAdminRequest.GetStatus(false));
             return status.masters().members().size() == 2 && status.datanodes().size() == 1;
           });
       var second = joining(first, PeerIdentity.Role.DATANODE, "e", 20_003, token);
@@ -120,7 +120,7 @@ class ClusterNodeTest {
   @Test
   void aBadTokenWritesNothingToTheLogOfTheMasters() throws IOException {
     try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
-        var admin = AdminClient.open(cluster.credentials())) {
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
       var master = cluster.layout().node("master-1");
       var guess = JoinToken.create(admin.credentials());
       // The entry that follows a commit may be late; one for the token would come every time.
@@ -143,14 +143,14 @@ class ClusterNodeTest {
   @Nightly
   void aReadNeedsAMajorityOfTheMastersButNotTheirLog() throws IOException {
     try (var cluster = InProcessCluster.start(directory, 3, 0, 0);
-        var admin = AdminClient.open(cluster.credentials())) {
-      var masters = patiently(admin, new AdminRequest.GetStatus(false)).masters();
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
+      var masters = patiently(admin, new ClusterAdminRequest.GetStatus(false)).masters();
       await()
           .atMost(TestTimeouts.HANG)
           .until(() -> {
             long before =
-                patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex();
-            return patiently(admin, new AdminRequest.GetStatus(false)).masters().appliedIndex()
+                patiently(admin, new ClusterAdminRequest.GetStatus(false)).masters().appliedIndex();
+            return patiently(admin, new ClusterAdminRequest.GetStatus(false)).masters().appliedIndex()
                 == before;
           });
 
@@ -160,7 +160,7 @@ class ClusterNodeTest {
         }
       }
 
-      assertThat(patiently(admin, new AdminRequest.GetStatus(true)).stale()).isTrue();
+      assertThat(patiently(admin, new ClusterAdminRequest.GetStatus(true)).stale()).isTrue();
     }
   }
 
@@ -266,13 +266,13 @@ class ClusterNodeTest {
     return NodeConfiguration.read(Files.writeString(directory.resolve(id + ".yaml"), text), role);
   }
 
-  private static JoinToken token(AdminClient admin, PeerIdentity.Role role) throws IOException {
+  private static JoinToken token(ClusterAdminClient admin, PeerIdentity.Role role) throws IOException {
     var token = JoinToken.create(admin.credentials());
-    patiently(admin, new AdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
+    patiently(admin, new ClusterAdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
     return token;
   }
 
-  private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request)
+  private static <R extends Record> R patiently(ClusterAdminClient admin, ClusterAdminRequest<R> request)
       throws IOException {
     return admin.call(request, TestTimeouts.HANG, TestTimeouts.HANG);
   }

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcTransport;
@@ -66,7 +66,7 @@ class DiskRollbackGuardTest {
       Record answer =
           request instanceof MasterRequest.Heartbeat
               ? new MasterRequest.HeartbeatReply(List.of(NEW_MASTER))
-              : new FileRequest.PropertyValue("");
+              : new ClusterFileRequest.PropertyValue("");
       return completedFuture((R) answer);
     }
   }

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.Nightly;
@@ -41,7 +41,7 @@ class ErasureCodedFilesTest {
   @Test
   void erasureCodedFileUsesOneAndAHalfTimesItsSize(@TempDir Path directory) throws IOException {
     try (var cluster = InProcessCluster.start(directory, 1, 6, 0);
-        var admin = AdminClient.open(cluster.credentials())) {
+        var admin = ClusterAdminClient.open(cluster.credentials())) {
       var _ = uploadAndAwaitCoding(admin, randomBytes());
 
       // Each datanode reports its usage with its next heartbeat.
@@ -56,10 +56,10 @@ class ErasureCodedFilesTest {
   void aFileOutlivesFourOfItsSixDatanodesTwoAtATime(@TempDir Path directory) throws IOException {
     var bytes = randomBytes();
     try (var cluster = InProcessCluster.start(directory, 1, 8, 0);
-        var admin = AdminClient.open(cluster.credentials());
+        var admin = ClusterAdminClient.open(cluster.credentials());
         var files = ClusterFileStore.open(admin)) {
       var file = uploadAndAwaitCoding(admin, bytes);
-      var health = new FileRequest.GetHealth(file.id());
+      var health = new ClusterFileRequest.GetHealth(file.id());
 
       destroy(cluster, stripe(admin, file), List.of(0, 5));
       assertThat(Arrays.mismatch(files.read(file, 0, SIZE_BYTES).readAllBytes(), bytes))
@@ -68,18 +68,18 @@ class ErasureCodedFilesTest {
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofSeconds(1))
           .until(() ->
-              call(admin, new AdminRequest.GetStatus(false)).datanodes().stream()
+              call(admin, new ClusterAdminRequest.GetStatus(false)).datanodes().stream()
                           .filter(node -> !node.up() && node.extents() == 0)
                           .count()
                       == 2
-                  && call(admin, health).state() == FileHealth.State.HEALTHY);
+                  && call(admin, health).state() == ClusterFileHealth.State.HEALTHY);
       // Verification does not retry a read that times out, as one may on a busy machine.
       var flaws =
           await()
               .atMost(TIMEOUT)
               .until(
                   () -> files.verify(file, _ -> {}),
-                  found -> found.isEmpty() || found.stream().anyMatch(FileDefect::damaged));
+                  found -> found.isEmpty() || found.stream().anyMatch(DamagedFileRange::damaged));
       assertThat(flaws).isEmpty();
 
       destroy(cluster, stripe(admin, file), List.of(1, 2));
@@ -95,31 +95,31 @@ class ErasureCodedFilesTest {
   }
 
   /// Returns when the file is erasure-coded and all its replicas are deleted.
-  private static FileVersion uploadAndAwaitCoding(AdminClient admin, byte[] bytes)
+  private static FileVersion uploadAndAwaitCoding(ClusterAdminClient admin, byte[] bytes)
       throws IOException {
     var coded = new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(4, 2, Duration.ZERO, 0));
     FileVersion file;
     try (var writer = ClusterFileStore.open(admin)) {
-      writer.setRule(new DirectoryRule("archive/", Duration.ZERO, Duration.ZERO, coded));
+      writer.setRule(new DirectoryStorageRule("archive/", Duration.ZERO, Duration.ZERO, coded));
       file = writer.put("archive/a", new ByteArrayInputStream(bytes));
     }
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
         .until(() -> {
-          call(admin, new FileRequest.SealForEncoding());
-          return call(admin, new FileRequest.GetHealth(file.id())).erasureCodedBytes() == SIZE_BYTES
+          call(admin, new ClusterFileRequest.SealForEncoding());
+          return call(admin, new ClusterFileRequest.GetHealth(file.id())).erasureCodedBytes() == SIZE_BYTES
               && usedBytes(admin) < SIZE_BYTES * 2;
         });
     return file;
   }
 
-  private static long usedBytes(AdminClient admin) {
-    return call(admin, new AdminRequest.GetStatus(false)).space().usedBytes();
+  private static long usedBytes(ClusterAdminClient admin) {
+    return call(admin, new ClusterAdminRequest.GetStatus(false)).space().usedBytes();
   }
 
   /// The one master steps down when its process stalls.
-  private static <R extends Record> R call(AdminClient admin, ClusterRequest<R> request) {
+  private static <R extends Record> R call(ClusterAdminClient admin, ClusterRequest<R> request) {
     return await()
         .atMost(TIMEOUT)
         .ignoreExceptionsMatching(
@@ -127,8 +127,8 @@ class ErasureCodedFilesTest {
         .until(() -> admin.call(admin.masters().getFirst(), request, TIMEOUT), _ -> true);
   }
 
-  private static Stripe stripe(AdminClient admin, FileVersion file) {
-    var segments = call(admin, new FileRequest.LocateSpans(file.id(), 0)).segments();
+  private static Stripe stripe(ClusterAdminClient admin, FileVersion file) {
+    var segments = call(admin, new ClusterFileRequest.LocateSpans(file.id(), 0)).segments();
     return Objects.requireNonNull(segments.getFirst().stripe());
   }
 

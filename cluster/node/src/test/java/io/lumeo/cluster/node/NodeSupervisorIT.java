@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.SmallTmpfs;
@@ -32,10 +32,10 @@ class NodeSupervisorIT {
           LocalCluster.create(
                   cluster, new LocalCluster.ClusterTopology(1, 0, 0, LocalCluster.randomLoopback()))
               .node("master-1");
-      try (var admin = AdminClient.open(cluster.credentials())) {
+      try (var admin = ClusterAdminClient.open(cluster.credentials())) {
         long committed = 7 << 20;
         try (var _ = NodeSupervisor.start(master, fatal::add)) {
-          admin.call(new AdminRequest.LimitRepair(committed), TestTimeouts.HANG, TestTimeouts.HANG);
+          admin.call(new ClusterAdminRequest.LimitRepair(committed), TestTimeouts.HANG, TestTimeouts.HANG);
           disk.fill();
           // Until what the log had reserved is used up, and the master has closed its port.
           while (listens(master)) {
@@ -57,11 +57,11 @@ class NodeSupervisorIT {
   }
 
   /// Uses space in the log, whether or not the state machine accepts it.
-  private static AdminRequest.Submit bulky() {
+  private static ClusterAdminRequest.Submit bulky() {
     var change =
         new ClusterVolumeChange.Update(
             "none", null, List.of("x".repeat(20_000)), List.of(), null, null);
-    return new AdminRequest.Submit(UUID.randomUUID().toString(), change);
+    return new ClusterAdminRequest.Submit(UUID.randomUUID().toString(), change);
   }
 
   private static boolean listens(NodeConfiguration node) {
@@ -72,9 +72,9 @@ class NodeSupervisorIT {
     }
   }
 
-  private static long limit(AdminClient admin) throws IOException {
+  private static long limit(ClusterAdminClient admin) throws IOException {
     return admin
-        .call(new AdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG)
+        .call(new ClusterAdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG)
         .healing()
         .bytesPerSecond();
   }

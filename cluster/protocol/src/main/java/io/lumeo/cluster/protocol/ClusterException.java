@@ -3,7 +3,7 @@ package io.lumeo.cluster.protocol;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.ProblemDescribingException;
 import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /// The failure of a cluster request. The message names the object, the cause and the remedy.
-public final class ClusterException extends IOException implements ProblemSource {
+public final class ClusterException extends IOException implements ProblemDescribingException {
   private static final long serialVersionUID = 1;
 
   /// A machine-readable error code.

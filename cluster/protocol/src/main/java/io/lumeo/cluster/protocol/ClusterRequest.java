@@ -10,6 +10,6 @@ public sealed interface ClusterRequest<R extends Record>
     permits DatanodeRequest,
         GatewayRequest,
         MasterRequest,
-        AdminRequest,
-        FileRequest,
+        ClusterAdminRequest,
+        ClusterFileRequest,
         JoinRequest {}

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
@@ -54,7 +54,7 @@ public record ClusterTopology(Map<String, Set<String>> hostsByZone) {
       return Optional.empty();
     }
     return Optional.of(
-        ClusterProblems.fragmentsShareZone(
+        ClusterProblemFactory.fragmentsShareZone(
             code.data(), code.parity(), fragments(code), fragments(code) - safe));
   }
 

@@ -81,7 +81,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// Lists the slots of a volume's extent table, starting at `first`.
   record ListSlots(VolumeLease lease, int first, int limit) implements MasterRequest<SlotPage> {}
 
-  record SlotPage(List<ExtentSlot> slots) {}
+  record SlotPage(List<ExtentMapEntry> slots) {}
 
   /// Opens a slot's extent for writing in a new generation. A shared extent is first replaced by a
   /// child. Each current replica in the reply has a session that expects sequence number 1.
@@ -93,7 +93,7 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   /// @param seenGeneration the slot's latest generation known to the gateway. If the extent is open
   ///   in a later one, the request is a retry and returns that generation.
   record OpenSlot(VolumeLease lease, int slot, long seenGeneration, List<String> failed)
-      implements MasterRequest<ExtentSlot> {}
+      implements MasterRequest<ExtentMapEntry> {}
 
   /// Moves a slot's extent from full datanodes to others with free space, if any. Fails with `BUSY`
   /// while the move is in progress. Whatever the result, the gateway then reopens the extent and

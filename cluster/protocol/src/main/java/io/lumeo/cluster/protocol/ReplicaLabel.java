@@ -22,7 +22,7 @@ public record ReplicaLabel(long volume, long branch, int slot, long sizeBytes) {
   }
 
   /// Returns the id under which a restore lists the extent as an
-  /// [orphan][io.lumeo.cluster.protocol.status.RestoreReport.OrphanGroup].
+  /// [orphan][io.lumeo.cluster.protocol.status.MasterRestoreReport.OrphanGroup].
   public String group() {
     return group(volume, branch);
   }

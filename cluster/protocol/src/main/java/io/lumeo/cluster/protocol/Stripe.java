@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param fragments the data fragments followed by the parity fragments; each is an extent
 /// @param original the replicated extent while it is being encoded; null afterwards
 public record Stripe(
-    int data, int blocks, List<ExtentSlot> fragments, @Nullable ExtentSlot original) {
+    int data, int blocks, List<ExtentMapEntry> fragments, @Nullable ExtentMapEntry original) {
   /// The maximum number of fragments per stripe.
   public static final int MAX_FRAGMENTS = 32;
 
@@ -38,7 +38,7 @@ public record Stripe(
     var others = new ArrayList<>(fragments);
     var old = fragments.get(fragment);
     others.set(
-        fragment, new ExtentSlot(fragment, old.pid(), old.generation(), old.shared(), List.of()));
+        fragment, new ExtentMapEntry(fragment, old.pid(), old.generation(), old.shared(), List.of()));
     return new Stripe(data, blocks, others, original);
   }
 

@@ -21,8 +21,8 @@ class StripeTest {
         .containsExactly(1, 0, 1);
   }
 
-  private static ExtentSlot fragment(int index) {
-    return new ExtentSlot(
+  private static ExtentMapEntry fragment(int index) {
+    return new ExtentMapEntry(
         index, index, 1, false, List.of(new ReplicaLocation("a", "a", "a", false)));
   }
 }

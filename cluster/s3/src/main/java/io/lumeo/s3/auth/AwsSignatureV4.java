@@ -1,6 +1,6 @@
 package io.lumeo.s3.auth;
 
-import static io.lumeo.s3.auth.SigningKey.ALGORITHM;
+import static io.lumeo.s3.auth.S3SigningKey.ALGORITHM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.http.PercentEncoding;

@@ -15,14 +15,14 @@ public final class ChunkSignatureVerifier {
   private static final String EMPTY_HASH =
       HEX.formatHex(ChecksumAlgorithm.SHA256.compute(new byte[0]));
 
-  private final SigningKey key;
+  private final S3SigningKey key;
   private final String time;
   private final String scope;
   private String previous = "";
 
   /// @param scope `DAY/REGION/s3/aws4_request`
   ChunkSignatureVerifier(String secret, String time, String scope) {
-    this.key = new SigningKey(secret, scope);
+    this.key = new S3SigningKey(secret, scope);
     this.time = time;
     this.scope = scope;
   }
@@ -46,7 +46,7 @@ public final class ChunkSignatureVerifier {
   }
 
   private void verify(String kind, String hashes, String claimed) throws S3Exception {
-    var expected = key.sign(SigningKey.ALGORITHM + kind, time, scope, hashes);
+    var expected = key.sign(S3SigningKey.ALGORITHM + kind, time, scope, hashes);
     if (!MessageDigest.isEqual(expected.getBytes(UTF_8), claimed.getBytes(UTF_8))) {
       throw Code.SIGNATURE_DOES_NOT_MATCH.exception(
           "signature mismatch: the secret key is wrong or the request was modified in transit");

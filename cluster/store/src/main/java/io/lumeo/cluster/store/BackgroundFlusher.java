@@ -7,13 +7,13 @@ import java.util.concurrent.Executor;
 final class BackgroundFlusher {
   private static final long STEP_BYTES = 16L << 20;
 
-  private final StoreFile file;
+  private final ExtentStoreFile file;
   private final Executor background;
-  private final StoreHealth health;
+  private final ExtentStoreHealth health;
   private long unflushedBytes;
   private boolean running;
 
-  BackgroundFlusher(StoreFile file, Executor background, StoreHealth health) {
+  BackgroundFlusher(ExtentStoreFile file, Executor background, ExtentStoreHealth health) {
     this.file = file;
     this.background = background;
     this.health = health;

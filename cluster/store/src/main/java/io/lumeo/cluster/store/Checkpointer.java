@@ -10,21 +10,21 @@ final class Checkpointer {
   /// The end of a batch that is durable and applied.
   record CheckpointPosition(long batch, long position) {}
 
-  private final StoreFileSet files;
-  private final StoreFileLabel label;
+  private final ExtentStoreFileSet files;
+  private final ExtentStoreFileLabel label;
   private final RecentBlockTracker recent;
   private final Executor background;
-  private final StoreHealth health;
+  private final ExtentStoreHealth health;
   private final ReentrantLock running = new ReentrantLock();
   private volatile CheckpointPosition requested;
   private volatile CheckpointPosition done;
 
   Checkpointer(
-      StoreFileSet files,
-      StoreFileLabel label,
+      ExtentStoreFileSet files,
+      ExtentStoreFileLabel label,
       RecentBlockTracker recent,
       Executor background,
-      StoreHealth health) {
+      ExtentStoreHealth health) {
     this.files = files;
     this.label = label;
     this.recent = recent;
@@ -90,18 +90,18 @@ final class Checkpointer {
   }
 
   /// The first phase of a checkpoint. Afterwards, a file with an older label is detected as stale.
-  static void relabel(StoreFileSet files, StoreFileLabel label) throws IOException {
-    for (var part : StoreFileType.JOURNALED) {
+  static void relabel(ExtentStoreFileSet files, ExtentStoreFileLabel label) throws IOException {
+    for (var part : ExtentStoreFileType.JOURNALED) {
       files.get(part).writeLabel(label);
     }
   }
 
   /// The second phase: flushes the files and advances the log's label.
-  static void complete(StoreFileSet files, StoreFileLabel label) throws IOException {
-    for (var part : StoreFileType.JOURNALED) {
+  static void complete(ExtentStoreFileSet files, ExtentStoreFileLabel label) throws IOException {
+    for (var part : ExtentStoreFileType.JOURNALED) {
       files.get(part).flush();
     }
-    files.get(StoreFileType.LOG).writeLabel(label);
-    files.get(StoreFileType.LOG).flush();
+    files.get(ExtentStoreFileType.LOG).writeLabel(label);
+    files.get(ExtentStoreFileType.LOG).flush();
   }
 }

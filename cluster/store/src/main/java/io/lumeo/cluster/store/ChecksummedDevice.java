@@ -1,10 +1,10 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.StoreEncoding.PAGE;
-import static io.lumeo.cluster.store.StoreEncoding.U32;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ProvisioningDevice;
+import io.lumeo.thin.BlockInitializingDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 /// the checksums of its origin, and therefore any damage.
 ///
 /// The pool never issues a read or write that crosses a data block boundary.
-final class ChecksummedDevice extends JournaledDevice implements ProvisioningDevice {
+final class ChecksummedDevice extends JournaledDevice implements BlockInitializingDevice {
   /// Signals damaged data, which, unlike damaged metadata, can be repaired by overwriting it.
   static final class ChecksumMismatchException extends IOException {
     private static final long serialVersionUID = 1;
@@ -48,14 +48,14 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   private final BitSet allocatedSteps = new BitSet();
   private final ArrayBlockingQueue<MemorySegment> idleBuffers = new ArrayBlockingQueue<>(8);
 
-  ChecksummedDevice(StoreJournal journal, int blockBytes) throws StorageException.Damaged {
-    super(journal, StoreFileType.DATA);
+  ChecksummedDevice(ExtentStoreJournal journal, int blockBytes) throws StorageException.Damaged {
+    super(journal, ExtentStoreFileType.DATA);
     this.blockBytes = blockBytes;
-    this.checksumsOfZeroes = checksums(StoreEncoding.ZEROES.asSlice(0, blockBytes));
+    this.checksumsOfZeroes = checksums(ExtentStoreEncoding.ZEROES.asSlice(0, blockBytes));
     Arrays.setAll(stripes, _ -> new StampedLock());
     journal
-        .file(StoreFileType.CHECKSUMS)
-        .requireSize(checksumBytes(journal.file(StoreFileType.DATA).sizeBytes()));
+        .file(ExtentStoreFileType.CHECKSUMS)
+        .requireSize(checksumBytes(journal.file(ExtentStoreFileType.DATA).sizeBytes()));
   }
 
   /// The size of the checksum file for `dataBytes` of data.
@@ -82,9 +82,9 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   private void readPages(long offset, MemorySegment target) throws IOException {
-    var stored = StoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
-    journal.read(StoreFileType.DATA, offset, target);
-    journal.read(StoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+    var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
+    journal.read(ExtentStoreFileType.DATA, offset, target);
+    journal.read(ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
     long mismatch = stored.mismatch(checksums(target));
     if (mismatch >= 0) {
       target.fill((byte) 0);
@@ -92,8 +92,8 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
           ("checksum mismatch in the 4 KiB at offset %d of %s; rewrite the block from"
                   + " another replica")
               .formatted(
-                  StoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
-                  journal.file(StoreFileType.DATA).name()));
+                  ExtentStoreFileType.DATA.contentOffset + offset + mismatch / Integer.BYTES * PAGE,
+                  journal.file(ExtentStoreFileType.DATA).name()));
     }
   }
 
@@ -107,7 +107,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
       var pages = isAligned(offset, source) ? source : merged(offset, source);
       journal.writeData(start, pages);
       journal.write(
-          StoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
+          ExtentStoreFileType.CHECKSUMS, start / DATA_BYTES_PER_CHECKSUM_BYTE, checksums(pages));
     } finally {
       stripe.unlockWrite(stamp);
     }
@@ -139,29 +139,29 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
         copy(block, origin);
       }
       write(block * blockBytes + offset, source);
-    } else if (StoreEncoding.isZero(source)) {
+    } else if (ExtentStoreEncoding.isZero(source)) {
       zero(block);
     } else {
       journal.fillBlock(block, source);
-      journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), checksums(source));
+      journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), checksums(source));
     }
   }
 
   private void zero(long block) throws IOException {
     journal.zeroBlock(block);
-    journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
+    journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
   }
 
   /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
     var idle = idleBuffers.poll();
-    var content = idle == null ? StoreEncoding.offHeap(blockBytes) : idle;
-    var stored = StoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
+    var content = idle == null ? ExtentStoreEncoding.offHeap(blockBytes) : idle;
+    var stored = ExtentStoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
     try {
-      journal.read(StoreFileType.DATA, origin * blockBytes, content);
-      journal.read(StoreFileType.CHECKSUMS, checksumOffset(origin), stored);
+      journal.read(ExtentStoreFileType.DATA, origin * blockBytes, content);
+      journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
       journal.copyBlock(block, origin, content);
-      journal.write(StoreFileType.CHECKSUMS, checksumOffset(block), stored);
+      journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
     } finally {
       var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
     }
@@ -171,7 +171,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     long last = (checksumOffset(block + 1) - 1) / ALLOCATION_BYTES;
     for (long step = checksumOffset(block) / ALLOCATION_BYTES; step <= last; step++) {
       if (!allocatedSteps.get((int) step)) {
-        journal.file(StoreFileType.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
+        journal.file(ExtentStoreFileType.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
         allocatedSteps.set((int) step);
       }
     }
@@ -184,7 +184,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   private static MemorySegment checksums(MemorySegment pages) {
-    var result = StoreEncoding.onHeap(pages.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
+    var result = ExtentStoreEncoding.onHeap(pages.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     var buffer = pages.asByteBuffer();
     var crc = new CRC32C();
     for (int at = 0; at < pages.byteSize(); at += PAGE) {
@@ -204,7 +204,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   private static MemorySegment allocateCoveringPages(long offset, MemorySegment bytes) {
-    return StoreEncoding.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
+    return ExtentStoreEncoding.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
   }
 
   private StampedLock stripe(long offset) {

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.StoreEncoding.U32;
-import static io.lumeo.cluster.store.StoreEncoding.U64;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U64;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
@@ -30,29 +30,29 @@ final class ExtentTable {
               .withName("header"),
           MemoryLayout.paddingLayout(16));
 
-  private static final long HEADER_LENGTH = StoreEncoding.offset(ROW, "header_length");
-  private static final long PID = StoreEncoding.offset(ROW, "pid");
-  private static final long HEADER = StoreEncoding.offset(ROW, "header");
+  private static final long HEADER_LENGTH = ExtentStoreEncoding.offset(ROW, "header_length");
+  private static final long PID = ExtentStoreEncoding.offset(ROW, "pid");
+  private static final long HEADER = ExtentStoreEncoding.offset(ROW, "header");
   private static final long ROW_BYTES = ROW.byteSize();
 
   /// The file grows in steps of this size.
   private static final int STEP_BYTES = 64 << 10;
 
   private static final class Row {
-    final ThinId id;
+    final ThinDeviceId id;
     byte[] header;
 
     /// Opened when it is first needed.
     volatile @Nullable ThinDevice device;
 
-    Row(ThinId id, byte[] header) {
+    Row(ThinDeviceId id, byte[] header) {
       this.id = id;
       this.header = header;
     }
   }
 
-  private final StoreJournal journal;
-  private final StoreFile file;
+  private final ExtentStoreJournal journal;
+  private final ExtentStoreFile file;
   private final ThinPool pool;
   private final long extentBytes;
   private final Map<Long, Row> rows = new ConcurrentHashMap<>();
@@ -63,15 +63,15 @@ final class ExtentTable {
   ///
   /// @throws StorageException.Damaged if a row is damaged or the rows do not match the pool's
   ///   devices
-  ExtentTable(StoreJournal journal, ThinPool pool, long extentBytes) throws IOException {
+  ExtentTable(ExtentStoreJournal journal, ThinPool pool, long extentBytes) throws IOException {
     this.journal = journal;
-    this.file = journal.file(StoreFileType.EXTENTS);
+    this.file = journal.file(ExtentStoreFileType.EXTENTS);
     this.pool = pool;
     this.extentBytes = extentBytes;
     if (file.sizeBytes() % STEP_BYTES != 0) {
       throw file.damaged("its size is not a multiple of " + STEP_BYTES);
     }
-    var step = StoreEncoding.onHeap(STEP_BYTES);
+    var step = ExtentStoreEncoding.onHeap(STEP_BYTES);
     for (long at = 0; at < file.sizeBytes(); at += ROW_BYTES) {
       if (at % STEP_BYTES == 0) {
         file.read(at, step);
@@ -86,14 +86,14 @@ final class ExtentTable {
   }
 
   private void load(int number, MemorySegment row) throws StorageException.Damaged {
-    if (StoreEncoding.isZero(row)) {
+    if (ExtentStoreEncoding.isZero(row)) {
       return;
     }
-    if (!StoreEncoding.hasValidChecksum(row, number)) {
+    if (!ExtentStoreEncoding.hasValidChecksum(row, number)) {
       throw file.damaged("checksum mismatch in row %d".formatted(number));
     }
     var header = row.asSlice(HEADER, row.get(U32, HEADER_LENGTH)).toArray(ValueLayout.JAVA_BYTE);
-    rows.put(row.get(U64, PID), new Row(new ThinId(number), header));
+    rows.put(row.get(U64, PID), new Row(new ThinDeviceId(number), header));
     usedRows.set(number);
   }
 
@@ -109,7 +109,7 @@ final class ExtentTable {
       throw new StorageException.AlreadyExists(
           "extent %d already exists in %s; delete it first".formatted(pid, file.name()));
     }
-    var row = new Row(ThinId.of(usedRows.nextClearBit(0)), header.clone());
+    var row = new Row(ThinDeviceId.of(usedRows.nextClearBit(0)), header.clone());
     allocate(row);
     if (parent == 0) {
       pool.createThin(row.id);
@@ -138,12 +138,12 @@ final class ExtentTable {
   }
 
   private void write(long pid, Row row) throws IOException {
-    var bytes = StoreEncoding.onHeap(ROW_BYTES);
+    var bytes = ExtentStoreEncoding.onHeap(ROW_BYTES);
     bytes.set(U32, HEADER_LENGTH, row.header.length);
     bytes.set(U64, PID, pid);
     bytes.asSlice(HEADER).copyFrom(MemorySegment.ofArray(row.header));
-    StoreEncoding.setChecksum(bytes, row.id.value());
-    journal.write(StoreFileType.EXTENTS, offset(row), bytes);
+    ExtentStoreEncoding.setChecksum(bytes, row.id.value());
+    journal.write(ExtentStoreFileType.EXTENTS, offset(row), bytes);
   }
 
   synchronized void delete(long pid) throws IOException {
@@ -154,7 +154,7 @@ final class ExtentTable {
       device.close();
     }
     pool.delete(row.id);
-    journal.write(StoreFileType.EXTENTS, offset(row), StoreEncoding.ZEROES.asSlice(0, ROW_BYTES));
+    journal.write(ExtentStoreFileType.EXTENTS, offset(row), ExtentStoreEncoding.ZEROES.asSlice(0, ROW_BYTES));
     usedRows.clear(row.id.value());
   }
 

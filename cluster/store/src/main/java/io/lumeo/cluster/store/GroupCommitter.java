@@ -21,9 +21,9 @@ final class GroupCommitter {
   }
 
   private final ThinPool pool;
-  private final StoreJournal journal;
-  private final StoreSpaceManager space;
-  private final StoreHealth health;
+  private final ExtentStoreJournal journal;
+  private final ExtentStoreSpaceManager space;
+  private final ExtentStoreHealth health;
 
   /// A change holds one permit; sealing a batch takes all of them.
   private final Semaphore changePermits = new Semaphore(MAX_CONCURRENT_CHANGES, true);
@@ -36,7 +36,7 @@ final class GroupCommitter {
   private long begunCommits;
   private long endedCommits;
 
-  GroupCommitter(ThinPool pool, StoreJournal journal, StoreSpaceManager space, StoreHealth health) {
+  GroupCommitter(ThinPool pool, ExtentStoreJournal journal, ExtentStoreSpaceManager space, ExtentStoreHealth health) {
     this.pool = pool;
     this.journal = journal;
     this.space = space;

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.StoreEncoding.PAGE;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -21,18 +21,18 @@ final class JournalBatch {
   /// Reads what a page held before this batch.
   @FunctionalInterface
   interface PageReader {
-    void read(StoreFileType part, long offset, MemorySegment target) throws IOException;
+    void read(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException;
   }
 
   /// The content of a page and its dirty range.
   private static final class Page {
-    final StoreFileType part;
+    final ExtentStoreFileType part;
     final long offset;
-    final MemorySegment bytes = StoreEncoding.onHeap(PAGE);
+    final MemorySegment bytes = ExtentStoreEncoding.onHeap(PAGE);
     private long from = PAGE;
     private long to;
 
-    Page(StoreFileType part, long offset) {
+    Page(ExtentStoreFileType part, long offset) {
       this.part = part;
       this.offset = offset;
     }
@@ -63,7 +63,7 @@ final class JournalBatch {
     this.number = number;
   }
 
-  void write(StoreFileType part, long offset, MemorySegment source, PageReader before)
+  void write(ExtentStoreFileType part, long offset, MemorySegment source, PageReader before)
       throws IOException {
     for (long done = 0; done < source.byteSize(); ) {
       long inPage = (offset + done) % PAGE;
@@ -86,7 +86,7 @@ final class JournalBatch {
   }
 
   /// Copies this batch's changes within a range over `target`.
-  void overlay(StoreFileType part, long offset, MemorySegment target) {
+  void overlay(ExtentStoreFileType part, long offset, MemorySegment target) {
     if (pages.isEmpty()) {
       return;
     }
@@ -101,7 +101,7 @@ final class JournalBatch {
     }
   }
 
-  private static long key(StoreFileType part, long offset) {
+  private static long key(ExtentStoreFileType part, long offset) {
     return offset / PAGE * 5 + part.code;
   }
 
@@ -116,7 +116,7 @@ final class JournalBatch {
       return false;
     }
     for (long at = offset; at < offset + lengthBytes; at += PAGE) {
-      if (pages.containsKey(key(StoreFileType.DATA, at))) {
+      if (pages.containsKey(key(ExtentStoreFileType.DATA, at))) {
         return false;
       }
     }
@@ -155,7 +155,7 @@ final class JournalBatch {
     var blocks = new HashSet<Long>();
     copies.forEach(copy -> blocks.add(copy.block()));
     for (var page : pages.values()) {
-      if (page.part == StoreFileType.DATA) {
+      if (page.part == ExtentStoreFileType.DATA) {
         blocks.add(page.offset / blockBytes);
       }
     }

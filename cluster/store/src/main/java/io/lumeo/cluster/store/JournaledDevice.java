@@ -7,15 +7,15 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// A block device that gives the pool access to a store file through the [StoreJournal].
+/// A block device that gives the pool access to a store file through the [ExtentStoreJournal].
 ///
 /// Its flush does nothing. The pool flushes only to order its writes, which an atomic batch does
 /// not need; the store controls durability by committing the batch.
 class JournaledDevice implements BlockDevice {
-  final StoreJournal journal;
-  private final StoreFileType part;
+  final ExtentStoreJournal journal;
+  private final ExtentStoreFileType part;
 
-  JournaledDevice(StoreJournal journal, StoreFileType part) {
+  JournaledDevice(ExtentStoreJournal journal, ExtentStoreFileType part) {
     this.journal = journal;
     this.part = part;
   }
@@ -39,10 +39,10 @@ class JournaledDevice implements BlockDevice {
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
-    for (long done = 0; done < lengthBytes; done += StoreEncoding.PAGE) {
+    for (long done = 0; done < lengthBytes; done += ExtentStoreEncoding.PAGE) {
       write(
           offset + done,
-          StoreEncoding.ZEROES.asSlice(0, Math.min(StoreEncoding.PAGE, lengthBytes - done)));
+          ExtentStoreEncoding.ZEROES.asSlice(0, Math.min(ExtentStoreEncoding.PAGE, lengthBytes - done)));
     }
   }
 

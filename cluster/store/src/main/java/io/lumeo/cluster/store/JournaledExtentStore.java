@@ -30,14 +30,14 @@ public final class JournaledExtentStore implements ExtentStore {
   /// The maximum growth per batch; the new bitmaps must fit in the log.
   private static final long GROWTH_STEP_BLOCKS = 1 << 20;
 
-  private final StoreFileSet files;
+  private final ExtentStoreFileSet files;
   private final ExtentGeometry geometry;
   private final ThinPool pool;
   private final long blockBytes;
-  private final StoreHealth health;
-  private final StoreJournal journal;
+  private final ExtentStoreHealth health;
+  private final ExtentStoreJournal journal;
   private final ExtentTable table;
-  private final StoreSpaceManager space;
+  private final ExtentStoreSpaceManager space;
   private final GroupCommitter committer;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -52,7 +52,7 @@ public final class JournaledExtentStore implements ExtentStore {
   public static JournaledExtentStore open(Path dir, long capacityBytes, ExtentGeometry geometry)
       throws IOException {
     return inDirectory(
-        dir, StoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFiles);
+        dir, ExtentStoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFiles);
   }
 
   /// Like [#open], but moves the files of a damaged store to `dir/damaged-N` and creates an empty
@@ -62,14 +62,14 @@ public final class JournaledExtentStore implements ExtentStore {
   public static JournaledExtentStore openOrQuarantine(
       Path dir, long capacityBytes, ExtentGeometry geometry) throws IOException {
     return inDirectory(
-        dir, StoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFilesOrQuarantine);
+        dir, ExtentStoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFilesOrQuarantine);
   }
 
   /// Whether `dir` holds a store, intact or damaged. Callers that expect a store must check this
   /// first: an unmounted disk appears as an empty directory, in which [#open] would create a new
   /// store.
   public static boolean exists(Path dir) {
-    return StoreDirectory.containsStore(dir);
+    return ExtentStoreDirectory.containsStore(dir);
   }
 
   /// Moves the files of a store that is not open into a new directory inside `dir`, and returns
@@ -77,19 +77,19 @@ public final class JournaledExtentStore implements ExtentStore {
   ///
   /// @throws StorageException.Busy if it is open
   public static Path quarantine(Path dir) throws IOException {
-    try (var directory = StoreDirectory.lock(dir)) {
+    try (var directory = ExtentStoreDirectory.lock(dir)) {
       return directory.quarantine();
     }
   }
 
   @FunctionalInterface
   private interface Opener {
-    JournaledExtentStore open(StoreDirectory directory, StoreFormat format) throws IOException;
+    JournaledExtentStore open(ExtentStoreDirectory directory, ExtentStoreFormat format) throws IOException;
   }
 
-  private static JournaledExtentStore inDirectory(Path dir, StoreFormat format, Opener opener)
+  private static JournaledExtentStore inDirectory(Path dir, ExtentStoreFormat format, Opener opener)
       throws IOException {
-    var directory = StoreDirectory.lock(dir);
+    var directory = ExtentStoreDirectory.lock(dir);
     try {
       return opener.open(directory, format);
     } catch (IOException | RuntimeException e) {
@@ -99,7 +99,7 @@ public final class JournaledExtentStore implements ExtentStore {
     }
   }
 
-  private static JournaledExtentStore openFiles(StoreDirectory directory, StoreFormat format)
+  private static JournaledExtentStore openFiles(ExtentStoreDirectory directory, ExtentStoreFormat format)
       throws IOException {
     directory.openFiles(format);
     return new JournaledExtentStore(
@@ -107,7 +107,7 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   private static JournaledExtentStore openFilesOrQuarantine(
-      StoreDirectory directory, StoreFormat format) throws IOException {
+      ExtentStoreDirectory directory, ExtentStoreFormat format) throws IOException {
     try {
       return openFiles(directory, format);
     } catch (StorageException.Damaged damage) {
@@ -123,13 +123,13 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   /// @param background runs checkpoints, and flushes of streams
-  JournaledExtentStore(StoreFileSet files, StoreFormat format, Executor background)
+  JournaledExtentStore(ExtentStoreFileSet files, ExtentStoreFormat format, Executor background)
       throws IOException {
     this.geometry = format.geometry();
     this.files = files;
     this.blockBytes = geometry.blockBytes();
-    this.health = new StoreHealth(files.get(StoreFileType.DATA).name());
-    this.journal = new StoreJournal(files, LogReplayer.run(files, geometry), background, health);
+    this.health = new ExtentStoreHealth(files.get(ExtentStoreFileType.DATA).name());
+    this.journal = new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health);
     this.pool =
         ThinPool.open(
             checkedMetadata(),
@@ -141,17 +141,17 @@ public final class JournaledExtentStore implements ExtentStore {
       growFiles(format.capacityBytes());
       pool.extendData(format.capacityBytes());
     }
-    this.space = new StoreSpaceManager(pool, files);
+    this.space = new ExtentStoreSpaceManager(pool, files);
     space.reserve();
     this.committer = new GroupCommitter(pool, journal, space, health);
   }
 
   /// Checks the metadata up front: damage found later would stop the store after every start.
   private JournaledDevice checkedMetadata() throws IOException {
-    var metadata = new JournaledDevice(journal, StoreFileType.METADATA);
+    var metadata = new JournaledDevice(journal, ExtentStoreFileType.METADATA);
     var problems = OfflineMetadataTools.check(metadata, PoolProgressMonitor.NONE).problems();
     if (!problems.isEmpty()) {
-      throw files.get(StoreFileType.METADATA).damaged(problems.getFirst());
+      throw files.get(ExtentStoreFileType.METADATA).damaged(problems.getFirst());
     }
     return metadata;
   }
@@ -177,7 +177,7 @@ public final class JournaledExtentStore implements ExtentStore {
       // The pool is out of metadata space or snapshot times.
       throw new StorageException.OutOfSpace(
           "cannot create extent %d in %s: %s"
-              .formatted(pid, files.get(StoreFileType.METADATA).name(), refusal.getMessage()));
+              .formatted(pid, files.get(ExtentStoreFileType.METADATA).name(), refusal.getMessage()));
     }
   }
 
@@ -311,7 +311,7 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   private void changeBlocks(
-      long offset, long lengthBytes, StoreSpaceManager.BlockDemand need, BlockUpdate update)
+      long offset, long lengthBytes, ExtentStoreSpaceManager.BlockDemand need, BlockUpdate update)
       throws IOException {
     long end = offset + lengthBytes;
     retryIfOutOfSpace(() -> {
@@ -369,7 +369,7 @@ public final class JournaledExtentStore implements ExtentStore {
   /// @param capacityBytes rounded down to whole blocks
   /// @throws StorageException.InvalidArgument if the capacity is out of range
   public void growTo(long capacityBytes) throws IOException {
-    long wanted = StoreFormat.of(capacityBytes, geometry).capacityBytes();
+    long wanted = ExtentStoreFormat.of(capacityBytes, geometry).capacityBytes();
     health.requireServing();
     growFiles(wanted);
     while (space.capacityBytes() < wanted) {
@@ -381,8 +381,8 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   private void growFiles(long capacityBytes) throws IOException {
-    files.get(StoreFileType.CHECKSUMS).growTo(ChecksummedDevice.checksumBytes(capacityBytes));
-    files.get(StoreFileType.DATA).growTo(capacityBytes);
+    files.get(ExtentStoreFileType.CHECKSUMS).growTo(ChecksummedDevice.checksumBytes(capacityBytes));
+    files.get(ExtentStoreFileType.DATA).growTo(capacityBytes);
   }
 
   @Override

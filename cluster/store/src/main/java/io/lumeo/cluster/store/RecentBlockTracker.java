@@ -13,7 +13,7 @@ final class RecentBlockTracker {
   /// How many blocks are punched under one hold of the lock.
   private static final int PUNCH_STEP_BLOCKS = 64;
 
-  private final StoreFile data;
+  private final ExtentStoreFile data;
   private final long blockBytes;
 
   /// Fair, so that writers can run between punch steps.
@@ -28,7 +28,7 @@ final class RecentBlockTracker {
   /// Free in the pool, and still holding space of the file system.
   private final BitSet unpunched = new BitSet();
 
-  RecentBlockTracker(StoreFile data, long blockBytes) {
+  RecentBlockTracker(ExtentStoreFile data, long blockBytes) {
     this.data = data;
     this.blockBytes = blockBytes;
   }

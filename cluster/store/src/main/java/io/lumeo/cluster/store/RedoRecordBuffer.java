@@ -1,9 +1,9 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.StoreEncoding.U32;
-import static io.lumeo.cluster.store.StoreEncoding.U64;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U64;
 
-import io.lumeo.thin.ProvisioningDevice;
+import io.lumeo.thin.BlockInitializingDevice;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -18,13 +18,13 @@ final class RedoRecordBuffer {
       MemoryLayout.structLayout(
           U32.withName("kind"), U32.withName("length"), U64.withName("offset"));
 
-  private static final long KIND = StoreEncoding.offset(HEADER, "kind");
-  private static final long LENGTH = StoreEncoding.offset(HEADER, "length");
-  private static final long OFFSET = StoreEncoding.offset(HEADER, "offset");
+  private static final long KIND = ExtentStoreEncoding.offset(HEADER, "kind");
+  private static final long LENGTH = ExtentStoreEncoding.offset(HEADER, "length");
+  private static final long OFFSET = ExtentStoreEncoding.offset(HEADER, "offset");
   private static final long HEADER_BYTES = HEADER.byteSize();
   private static final int COPY = 255;
 
-  private MemorySegment buffer = StoreEncoding.offHeap(64 << 10);
+  private MemorySegment buffer = ExtentStoreEncoding.offHeap(64 << 10);
   private long size;
 
   /// Where the last record begins.
@@ -41,12 +41,12 @@ final class RedoRecordBuffer {
 
   void addCopy(JournalBatch.BlockCopy copy, int blockBytes) {
     addHeader(COPY, copy.block() * blockBytes, blockBytes);
-    boolean zeroes = copy.origin() == ProvisioningDevice.ZEROES;
+    boolean zeroes = copy.origin() == BlockInitializingDevice.ZEROES;
     reserve(Long.BYTES).set(U64, 0, zeroes ? -1 : copy.origin() * blockBytes);
   }
 
   /// Merges a write into the previous record if they are contiguous.
-  void addWrite(StoreFileType part, long offset, MemorySegment bytes) {
+  void addWrite(ExtentStoreFileType part, long offset, MemorySegment bytes) {
     if (size == 0
         || buffer.get(U32, last + KIND) != part.code
         || buffer.get(U64, last + OFFSET) + buffer.get(U32, last + LENGTH) != offset) {
@@ -66,30 +66,30 @@ final class RedoRecordBuffer {
 
   private MemorySegment reserve(long lengthBytes) {
     if (size + lengthBytes > buffer.byteSize()) {
-      buffer = StoreEncoding.offHeap(2 * buffer.byteSize() + lengthBytes).copyFrom(entry());
+      buffer = ExtentStoreEncoding.offHeap(2 * buffer.byteSize() + lengthBytes).copyFrom(entry());
     }
     size += lengthBytes;
     return buffer.asSlice(size - lengthBytes, lengthBytes);
   }
 
   /// Applies the writes of a newly logged entry. Its block copies were already executed.
-  static void writeBack(MemorySegment entry, StoreFileSet files) throws IOException {
+  static void writeBack(MemorySegment entry, ExtentStoreFileSet files) throws IOException {
     apply(entry, files, false);
   }
 
   /// Applies all records of an entry.
-  static void replay(MemorySegment entry, StoreFileSet files) throws IOException {
+  static void replay(MemorySegment entry, ExtentStoreFileSet files) throws IOException {
     apply(entry, files, true);
   }
 
-  private static void apply(MemorySegment entry, StoreFileSet files, boolean copying)
+  private static void apply(MemorySegment entry, ExtentStoreFileSet files, boolean copying)
       throws IOException {
     for (long at = 0; at < entry.byteSize(); ) {
       int kind = entry.get(U32, at + KIND);
       int length = entry.get(U32, at + LENGTH);
       long offset = entry.get(U64, at + OFFSET);
       var body = entry.asSlice(at + HEADER_BYTES, kind == COPY ? Long.BYTES : length);
-      var file = files.get(kind == COPY ? StoreFileType.DATA : StoreFileType.of(kind));
+      var file = files.get(kind == COPY ? ExtentStoreFileType.DATA : ExtentStoreFileType.of(kind));
       file.requireSize(offset + length);
       if (kind != COPY) {
         file.write(offset, body);
@@ -100,13 +100,13 @@ final class RedoRecordBuffer {
     }
   }
 
-  private static void copy(StoreFile data, long from, long to, int lengthBytes) throws IOException {
+  private static void copy(ExtentStoreFile data, long from, long to, int lengthBytes) throws IOException {
     if (from < 0) {
       data.zero(to, lengthBytes);
       return;
     }
     data.requireSize(from + lengthBytes);
-    var block = StoreEncoding.onHeap(lengthBytes);
+    var block = ExtentStoreEncoding.onHeap(lengthBytes);
     data.read(from, block);
     data.write(to, block);
   }

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.StoreEncoding.SECTOR;
-import static io.lumeo.cluster.store.StoreEncoding.U32;
-import static io.lumeo.cluster.store.StoreEncoding.U64;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.SECTOR;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U32;
+import static io.lumeo.cluster.store.ExtentStoreEncoding.U64;
 
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
@@ -23,17 +23,17 @@ final class WriteAheadLog {
       MemoryLayout.structLayout(
           U32.withName("checksum"), U32.withName("generation"), U64.withName("entry_position"));
 
-  private static final long GENERATION = StoreEncoding.offset(HEADER, "generation");
-  private static final long ENTRY_POSITION = StoreEncoding.offset(HEADER, "entry_position");
+  private static final long GENERATION = ExtentStoreEncoding.offset(HEADER, "generation");
+  private static final long ENTRY_POSITION = ExtentStoreEncoding.offset(HEADER, "entry_position");
   private static final long HEADER_BYTES = HEADER.byteSize();
   private static final long BODY_BYTES = SECTOR - HEADER_BYTES;
 
   /// Entries are whole pages, so that writing one never rewrites the one before.
-  private static final int PAGE_SECTORS = StoreEncoding.PAGE / SECTOR;
+  private static final int PAGE_SECTORS = ExtentStoreEncoding.PAGE / SECTOR;
 
-  private static final int STEP_SECTORS = (int) StoreEncoding.ZEROES.byteSize() / SECTOR;
+  private static final int STEP_SECTORS = (int) ExtentStoreEncoding.ZEROES.byteSize() / SECTOR;
 
-  private final StoreFile file;
+  private final ExtentStoreFile file;
   private final int sectors;
   private final int generation;
   private final long firstLapEnd;
@@ -42,7 +42,7 @@ final class WriteAheadLog {
   private MemorySegment buffer = MemorySegment.NULL;
 
   /// A log that is empty at the label's position.
-  WriteAheadLog(StoreFile file, StoreFileLabel label) {
+  WriteAheadLog(ExtentStoreFile file, ExtentStoreFileLabel label) {
     this.file = file;
     this.sectors = label.logSectors();
     this.generation = label.generation();
@@ -76,7 +76,7 @@ final class WriteAheadLog {
 
   private MemorySegment frame(MemorySegment entry, long count) {
     if (buffer.byteSize() < count * SECTOR) {
-      buffer = StoreEncoding.offHeap(Long.highestOneBit(count * SECTOR) * 2);
+      buffer = ExtentStoreEncoding.offHeap(Long.highestOneBit(count * SECTOR) * 2);
     }
     buffer.set(U32, HEADER_BYTES, Math.toIntExact(entry.byteSize()));
     long done = 0;
@@ -88,7 +88,7 @@ final class WriteAheadLog {
       sector.asSlice(start + length).fill((byte) 0);
       sector.set(U32, GENERATION, generation);
       sector.set(U64, ENTRY_POSITION, end);
-      StoreEncoding.setChecksum(sector, index(end + i));
+      ExtentStoreEncoding.setChecksum(sector, index(end + i));
       done += length;
     }
     return buffer.asSlice(0, count * SECTOR);
@@ -104,7 +104,7 @@ final class WriteAheadLog {
     long length = Math.min(STEP_SECTORS, Math.min(firstLapEnd - from, sectors - index(from)));
     // Page by page: Linux would cache one large write as one folio, and walk it at every flush.
     for (long done = 0; done < length; done += PAGE_SECTORS) {
-      file.write(offset(from + done), StoreEncoding.ZEROES.asSlice(0, StoreEncoding.PAGE));
+      file.write(offset(from + done), ExtentStoreEncoding.ZEROES.asSlice(0, ExtentStoreEncoding.PAGE));
     }
     zeroedUntil = from + length;
     return true;
@@ -126,12 +126,12 @@ final class WriteAheadLog {
 
   /// The entry at the end, or null if there is none or it is torn.
   private @Nullable MemorySegment readEntry() throws IOException {
-    var page = StoreEncoding.onHeap(StoreEncoding.PAGE);
+    var page = ExtentStoreEncoding.onHeap(ExtentStoreEncoding.PAGE);
     var first = readSector(0, page);
     if (first == null) {
       return null;
     }
-    var entry = StoreEncoding.onHeap(first.get(U32, HEADER_BYTES));
+    var entry = ExtentStoreEncoding.onHeap(first.get(U32, HEADER_BYTES));
     long done = 0;
     for (long i = 0; i < sectorsFor(entry.byteSize()); i++) {
       var sector = i == 0 ? first : readSector(i, page);
@@ -151,10 +151,10 @@ final class WriteAheadLog {
       file.read(offset(end + i), page);
     }
     var sector = page.asSlice(i % PAGE_SECTORS * SECTOR, SECTOR);
-    if (StoreEncoding.isZero(sector)) {
+    if (ExtentStoreEncoding.isZero(sector)) {
       return null;
     }
-    if (!StoreEncoding.hasValidChecksum(sector, index(end + i))) {
+    if (!ExtentStoreEncoding.hasValidChecksum(sector, index(end + i))) {
       throw file.damaged("checksum mismatch in sector %d".formatted(index(end + i)));
     }
     return sector.get(U32, GENERATION) == generation && sector.get(U64, ENTRY_POSITION) == end
@@ -164,7 +164,7 @@ final class WriteAheadLog {
 
   /// A later entry implies that the entry at the end was once complete.
   private void requireNoLaterEntry() throws IOException {
-    var step = StoreEncoding.offHeap((long) STEP_SECTORS * SECTOR);
+    var step = ExtentStoreEncoding.offHeap((long) STEP_SECTORS * SECTOR);
     for (int first = 0; first < sectors; first += STEP_SECTORS) {
       long count = Math.min(STEP_SECTORS, sectors - first);
       if (file.isHole(offset(first), count * SECTOR)) {
@@ -174,7 +174,7 @@ final class WriteAheadLog {
       for (long i = 0; i < count; i += PAGE_SECTORS) {
         var sector = step.asSlice(i * SECTOR, SECTOR);
         if (sector.get(U64, ENTRY_POSITION) > end
-            && StoreEncoding.hasValidChecksum(sector, index(first + i))) {
+            && ExtentStoreEncoding.hasValidChecksum(sector, index(first + i))) {
           throw file.damaged("the entry at %d is missing, but a later one exists".formatted(end));
         }
       }

@@ -27,7 +27,7 @@ record ExtentStoreModel(Map<Long, ExtentStoreModel.Replica> replicas) {
       for (int block = 0; block < GEOMETRY.extentBlocks(); block++) {
         var content = MemorySegment.ofArray(new byte[BLOCK]);
         store.read(pid, (long) block * BLOCK, content);
-        if (mapped.get(block) || !StoreEncoding.isZero(content)) {
+        if (mapped.get(block) || !ExtentStoreEncoding.isZero(content)) {
           blocks.put(block, content.asByteBuffer());
         }
       }

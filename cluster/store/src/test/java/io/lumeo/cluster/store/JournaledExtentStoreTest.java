@@ -36,18 +36,18 @@ class JournaledExtentStoreTest {
       store.zero(1, 0, 3 * BLOCK, false);
     }
     run("cp", "-a", "--sparse=always", dir + "/.", copy.toString());
-    assertThat(allocatedBytes(copy, StoreFileType.DATA)).isLessThan(BLOCK);
+    assertThat(allocatedBytes(copy, ExtentStoreFileType.DATA)).isLessThan(BLOCK);
 
     JournaledExtentStore.open(copy, 64L * BLOCK, GEOMETRY).close();
 
-    for (var part : List.of(StoreFileType.LOG, StoreFileType.METADATA, StoreFileType.EXTENTS)) {
+    for (var part : List.of(ExtentStoreFileType.LOG, ExtentStoreFileType.METADATA, ExtentStoreFileType.EXTENTS)) {
       assertThat(allocatedBytes(copy, part))
           .isGreaterThanOrEqualTo(Files.size(copy.resolve(part.fileName())));
     }
-    assertThat(allocatedBytes(copy, StoreFileType.DATA)).isBetween(3L * BLOCK, 4L * BLOCK);
+    assertThat(allocatedBytes(copy, ExtentStoreFileType.DATA)).isBetween(3L * BLOCK, 4L * BLOCK);
   }
 
-  private static long allocatedBytes(Path store, StoreFileType part) throws Exception {
+  private static long allocatedBytes(Path store, ExtentStoreFileType part) throws Exception {
     return 512 * Long.parseLong(run("stat", "-c", "%b", store.resolve(part.fileName()).toString()));
   }
 
@@ -218,7 +218,7 @@ class JournaledExtentStoreTest {
       store.create(pid, 0, HEADER);
     }
     store.flush();
-    long before = disks.get(StoreFileType.EXTENTS).readLabel().position();
+    long before = disks.get(ExtentStoreFileType.EXTENTS).readLabel().position();
 
     for (long pid = 1; pid <= 70; pid++) {
       for (long offset = 0; offset < 4 * BLOCK; offset += BLOCK / 2) {
@@ -228,7 +228,7 @@ class JournaledExtentStoreTest {
     store.flush();
 
     long logged =
-        (disks.get(StoreFileType.EXTENTS).readLabel().position() - before) * StoreEncoding.SECTOR;
+        (disks.get(ExtentStoreFileType.EXTENTS).readLabel().position() - before) * ExtentStoreEncoding.SECTOR;
     assertThat(logged).isLessThan(store.usedBytes() / 20);
     assertThat(holds(disks.crash(new Random(1)).open(), 70, 0, 4 * BLOCK, 1)).isTrue();
   }

@@ -17,17 +17,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /// The files of a small store on disks that can crash.
-final class SimulatedStoreFiles implements StoreFileSet {
+final class SimulatedStoreFiles implements ExtentStoreFileSet {
   static final int BLOCK = 64 << 10;
   static final ExtentGeometry GEOMETRY = new ExtentGeometry(BLOCK, 4);
 
-  private final StoreFormat format;
-  private final Map<StoreFileType, CrashingDisk> disks = new EnumMap<>(StoreFileType.class);
+  private final ExtentStoreFormat format;
+  private final Map<ExtentStoreFileType, CrashingDisk> disks = new EnumMap<>(ExtentStoreFileType.class);
   private final Queue<Runnable> background = new ConcurrentLinkedQueue<>();
 
-  private SimulatedStoreFiles(StoreFormat format, Function<StoreFileType, CrashingDisk> disk) {
+  private SimulatedStoreFiles(ExtentStoreFormat format, Function<ExtentStoreFileType, CrashingDisk> disk) {
     this.format = format;
-    for (var part : StoreFileType.values()) {
+    for (var part : ExtentStoreFileType.values()) {
       disks.put(part, disk.apply(part));
     }
   }
@@ -38,7 +38,7 @@ final class SimulatedStoreFiles implements StoreFileSet {
   }
 
   static SimulatedStoreFiles formatted(int blocks, long logMebibytes) throws IOException {
-    var format = new StoreFormat((long) blocks * BLOCK, GEOMETRY, logMebibytes << 20);
+    var format = new ExtentStoreFormat((long) blocks * BLOCK, GEOMETRY, logMebibytes << 20);
     var disks = new SimulatedStoreFiles(format, part -> new CrashingDisk(format.fileBytes(part)));
     format.write(disks);
     return disks;
@@ -70,12 +70,12 @@ final class SimulatedStoreFiles implements StoreFileSet {
   }
 
   /// A copy in which one file is that of `other`.
-  SimulatedStoreFiles with(StoreFileType replaced, SimulatedStoreFiles other) {
+  SimulatedStoreFiles with(ExtentStoreFileType replaced, SimulatedStoreFiles other) {
     return new SimulatedStoreFiles(
         format, part -> (part == replaced ? other : this).disk(part).copy());
   }
 
-  CrashingDisk disk(StoreFileType part) {
+  CrashingDisk disk(ExtentStoreFileType part) {
     return Objects.requireNonNull(disks.get(part));
   }
 
@@ -83,7 +83,7 @@ final class SimulatedStoreFiles implements StoreFileSet {
     disks.values().forEach(disk -> disk.inject(fault));
   }
 
-  void flip(StoreFileType part, long offset, int bit) throws IOException {
+  void flip(ExtentStoreFileType part, long offset, int bit) throws IOException {
     var one = new byte[1];
     disk(part).read(offset, MemorySegment.ofArray(one));
     one[0] ^= (byte) (1 << bit);
@@ -91,9 +91,9 @@ final class SimulatedStoreFiles implements StoreFileSet {
   }
 
   /// The offsets of a file's nonzero sectors.
-  List<Long> usedSectors(StoreFileType part) throws IOException {
+  List<Long> usedSectors(ExtentStoreFileType part) throws IOException {
     var found = new ArrayList<Long>();
-    var sector = StoreEncoding.onHeap(StoreEncoding.SECTOR);
+    var sector = ExtentStoreEncoding.onHeap(ExtentStoreEncoding.SECTOR);
     var disk = disk(part);
     disk.extents(
         0,
@@ -101,9 +101,9 @@ final class SimulatedStoreFiles implements StoreFileSet {
         (offset, length, state) -> {
           for (long at = offset;
               !state.readsAsZeroes() && at < offset + length;
-              at += StoreEncoding.SECTOR) {
+              at += ExtentStoreEncoding.SECTOR) {
             disk.read(at, sector);
-            if (!StoreEncoding.isZero(sector)) {
+            if (!ExtentStoreEncoding.isZero(sector)) {
               found.add(at);
             }
           }
@@ -113,8 +113,8 @@ final class SimulatedStoreFiles implements StoreFileSet {
   }
 
   @Override
-  public StoreFile get(StoreFileType part) {
-    return new StoreFile(part, part.fileName(), disk(part));
+  public ExtentStoreFile get(ExtentStoreFileType part) {
+    return new ExtentStoreFile(part, part.fileName(), disk(part));
   }
 
   @Override

@@ -146,7 +146,7 @@ class StoreCrashTest {
 
     disks.runBackground();
 
-    assertThat(disks.get(StoreFileType.LOG).readLabel().position()).isGreaterThan(4096);
+    assertThat(disks.get(ExtentStoreFileType.LOG).readLabel().position()).isGreaterThan(4096);
     assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
   }
 
@@ -172,11 +172,11 @@ class StoreCrashTest {
     store.write(1, 0, filled(4096, 2));
     store.flush();
     long offset =
-        disks.get(StoreFileType.LOG).readLabel().position() * StoreEncoding.SECTOR
-            + keptPage * StoreEncoding.PAGE;
-    var page = StoreEncoding.onHeap(StoreEncoding.PAGE);
-    disks.get(StoreFileType.LOG).read(offset, page);
-    torn.get(StoreFileType.LOG).write(offset, page);
+        disks.get(ExtentStoreFileType.LOG).readLabel().position() * ExtentStoreEncoding.SECTOR
+            + keptPage * ExtentStoreEncoding.PAGE;
+    var page = ExtentStoreEncoding.onHeap(ExtentStoreEncoding.PAGE);
+    disks.get(ExtentStoreFileType.LOG).read(offset, page);
+    torn.get(ExtentStoreFileType.LOG).write(offset, page);
     return torn;
   }
 

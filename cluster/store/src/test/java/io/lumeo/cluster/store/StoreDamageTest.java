@@ -42,7 +42,7 @@ class StoreDamageTest {
     var killed = disks.copy();
     store.close();
 
-    for (var part : StoreFileType.values()) {
+    for (var part : ExtentStoreFileType.values()) {
       flipBits(killed, part, workload.now(), random);
       assertThat(flipBits(disks, part, workload.now(), random))
           .as("noticed in " + part)
@@ -52,14 +52,14 @@ class StoreDamageTest {
 
   /// One at a time, in the label and in other sectors that hold something. Counts those noticed.
   private static int flipBits(
-      SimulatedStoreFiles disks, StoreFileType part, ExtentStoreModel expected, Random random)
+      SimulatedStoreFiles disks, ExtentStoreFileType part, ExtentStoreModel expected, Random random)
       throws IOException {
     var sectors = disks.usedSectors(part);
     Collections.shuffle(sectors.subList(1, sectors.size()), random);
     int noticed = 0;
     for (long sector : sectors.subList(0, Math.min(sectors.size(), TestRepetitions.of(25, 400)))) {
       var damaged = disks.copy();
-      damaged.flip(part, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
+      damaged.flip(part, sector + random.nextInt(ExtentStoreEncoding.SECTOR), random.nextInt(8));
       try {
         assertThat(ExtentStoreModel.of(damaged.open())).isEqualTo(expected);
       } catch (StorageException.Damaged _) {
@@ -77,11 +77,11 @@ class StoreDamageTest {
     overwriteAndFlush(store, 3);
     int flipped = 0;
 
-    for (long sector : disks.usedSectors(StoreFileType.LOG)) {
-      if (sector == 0 || sector >= logOffset(disks, StoreFileType.LOG)) {
-        var damaged = disks.with(StoreFileType.EXTENTS, withoutWitness);
+    for (long sector : disks.usedSectors(ExtentStoreFileType.LOG)) {
+      if (sector == 0 || sector >= logOffset(disks, ExtentStoreFileType.LOG)) {
+        var damaged = disks.with(ExtentStoreFileType.EXTENTS, withoutWitness);
         damaged.flip(
-            StoreFileType.LOG, sector + random.nextInt(StoreEncoding.SECTOR), random.nextInt(8));
+            ExtentStoreFileType.LOG, sector + random.nextInt(ExtentStoreEncoding.SECTOR), random.nextInt(8));
         assertThatThrownBy(damaged::open).isInstanceOf(StorageException.Damaged.class);
         flipped++;
       }
@@ -94,7 +94,7 @@ class StoreDamageTest {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     overwriteAndFlush(store, 2);
-    disks.disk(StoreFileType.LOG).discard(logOffset(disks, StoreFileType.LOG), 8192);
+    disks.disk(ExtentStoreFileType.LOG).discard(logOffset(disks, ExtentStoreFileType.LOG), 8192);
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -106,7 +106,7 @@ class StoreDamageTest {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     overwriteAndFlush(store, 2);
-    disks.disk(StoreFileType.LOG).discard(logOffset(disks, StoreFileType.EXTENTS) - 8192, 8192);
+    disks.disk(ExtentStoreFileType.LOG).discard(logOffset(disks, ExtentStoreFileType.EXTENTS) - 8192, 8192);
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -115,7 +115,7 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void anOldCopyOfAFileIsRefused(StoreFileType part) throws IOException {
+  void anOldCopyOfAFileIsRefused(ExtentStoreFileType part) throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     var old = disks.copy();
@@ -127,7 +127,7 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aFileOfAnotherStoreIsRefused(StoreFileType part) throws IOException {
+  void aFileOfAnotherStoreIsRefused(ExtentStoreFileType part) throws IOException {
     assertThatThrownBy(
             SimulatedStoreFiles.formatted(8).with(part, SimulatedStoreFiles.formatted(8))::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -138,9 +138,9 @@ class StoreDamageTest {
   void damagedMappingsStopTheStoreAndAreFoundWhenItIsOpenedAgain() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    for (long sector : disks.usedSectors(StoreFileType.METADATA)) {
-      if (sector > StoreFileType.METADATA.contentOffset && sector % StoreEncoding.PAGE == 0) {
-        disks.flip(StoreFileType.METADATA, sector, 0);
+    for (long sector : disks.usedSectors(ExtentStoreFileType.METADATA)) {
+      if (sector > ExtentStoreFileType.METADATA.contentOffset && sector % ExtentStoreEncoding.PAGE == 0) {
+        disks.flip(ExtentStoreFileType.METADATA, sector, 0);
       }
     }
 
@@ -154,7 +154,7 @@ class StoreDamageTest {
   void aWipedRowIsDetected() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     withFlushedBlock(disks);
-    disks.get(StoreFileType.EXTENTS).punch(0, 4096);
+    disks.get(ExtentStoreFileType.EXTENTS).punch(0, 4096);
 
     assertThatThrownBy(disks::open).isInstanceOf(StorageException.Damaged.class);
   }
@@ -163,8 +163,8 @@ class StoreDamageTest {
   void wipedDataIsDetectedEvenWithWipedChecksums() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    disks.get(StoreFileType.DATA).punch(0, 8 * BLOCK);
-    disks.get(StoreFileType.CHECKSUMS).punch(0, 4096);
+    disks.get(ExtentStoreFileType.DATA).punch(0, 8 * BLOCK);
+    disks.get(ExtentStoreFileType.CHECKSUMS).punch(0, 4096);
 
     assertDamaged(store, 1, 0);
   }
@@ -173,7 +173,7 @@ class StoreDamageTest {
   void damageIsCopiedWithItsBlockAndRepairedByFullPageWrites() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
-    disks.flip(StoreFileType.DATA, StoreFileType.DATA.contentOffset + 5000, 0);
+    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset + 5000, 0);
     store.create(2, 1, HEADER);
 
     store.write(2, 0, filled(100, 2));
@@ -191,7 +191,7 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(StoreFileType part) throws IOException {
+  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(ExtentStoreFileType part) throws IOException {
     createStoreInDirectory();
     Files.delete(dir.resolve(part.fileName()));
 
@@ -202,13 +202,13 @@ class StoreDamageTest {
     try (var store = JournaledExtentStore.openOrQuarantine(dir, 8 * BLOCK, GEOMETRY);
         var kept = Files.list(dir.resolve("damaged-1"))) {
       assertThat(store.headers()).isEmpty();
-      assertThat(kept).hasSize(StoreFileType.values().length - 1);
+      assertThat(kept).hasSize(ExtentStoreFileType.values().length - 1);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void aFileThatIsCutShortIsRefused(StoreFileType part) throws IOException {
+  void aFileThatIsCutShortIsRefused(ExtentStoreFileType part) throws IOException {
     createStoreInDirectory();
     var path = dir.resolve(part.fileName());
 
@@ -265,9 +265,9 @@ class StoreDamageTest {
   }
 
   /// The log file offset of the position in the label of `part`.
-  private static long logOffset(SimulatedStoreFiles disks, StoreFileType part) throws IOException {
-    return StoreFileType.LOG.contentOffset
-        + disks.get(part).readLabel().position() * StoreEncoding.SECTOR;
+  private static long logOffset(SimulatedStoreFiles disks, ExtentStoreFileType part) throws IOException {
+    return ExtentStoreFileType.LOG.contentOffset
+        + disks.get(part).readLabel().position() * ExtentStoreEncoding.SECTOR;
   }
 
   private static void assertDamaged(ExtentStore store, long pid, long offset) {

@@ -10,7 +10,7 @@ final class TestDataPatterns {
   private TestDataPatterns() {}
 
   static MemorySegment filled(long lengthBytes, int value) {
-    return StoreEncoding.onHeap(lengthBytes).fill((byte) value);
+    return ExtentStoreEncoding.onHeap(lengthBytes).fill((byte) value);
   }
 
   static boolean holds(ExtentStore store, long pid, long offset, long lengthBytes, int value)

@@ -1,24 +1,24 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.backup.BackupKind;
-import io.lumeo.cluster.backup.BackupLocation;
-import io.lumeo.cluster.backup.BackupSummary;
+import io.lumeo.cluster.backup.ClusterBackupKind;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupSummary;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.FileRecovery;
+import io.lumeo.cluster.files.ClusterFileRecovery;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.network.NodeRestClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.files.FilePage;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -83,7 +83,7 @@ public final class ClusterAdmin {
   /// @throws StorageSystemException.Unreachable if there is no leader
   public List<ExtentView> unreadable(String volume) throws StorageSystemException {
     return masters
-        .call("list the unreadable extents", new AdminRequest.ListUnreadableExtents(volume))
+        .call("list the unreadable extents", new ClusterAdminRequest.ListUnreadableExtents(volume))
         .extents()
         .stream()
         .map(ExtentView::of)
@@ -102,9 +102,9 @@ public final class ClusterAdmin {
     for (var pids :
         extents.stream()
             .map(ExtentView::pid)
-            .gather(Gatherers.windowFixed(AdminRequest.Salvage.MAX_PIDS))
+            .gather(Gatherers.windowFixed(ClusterAdminRequest.Salvage.MAX_PIDS))
             .toList()) {
-      masters.call("salvage the volume", new AdminRequest.Salvage(volume, pids, discard));
+      masters.call("salvage the volume", new ClusterAdminRequest.Salvage(volume, pids, discard));
     }
     return extents;
   }
@@ -122,7 +122,7 @@ public final class ClusterAdmin {
         "create a token",
         client -> {
           var token = JoinToken.create(client.credentials());
-          client.call(new AdminRequest.AddToken(token.secretHash(), role, validFor));
+          client.call(new ClusterAdminRequest.AddToken(token.secretHash(), role, validFor));
           return token.toString();
         });
   }
@@ -133,7 +133,7 @@ public final class ClusterAdmin {
   /// @throws StorageSystemException.InvalidArgument if it is not a datanode
   public NodeView setMode(String node, NodeMode mode) throws StorageSystemException {
     requireDatanode(node);
-    masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
+    masters.call("change the mode of " + node, new ClusterAdminRequest.SetMode(node, mode));
     return node(node);
   }
 
@@ -144,13 +144,13 @@ public final class ClusterAdmin {
     var action = "remove the node " + node;
     var known = node(node);
     if (known.role() == PeerIdentity.Role.MASTER) {
-      masters.call(action, new AdminRequest.RemoveMaster(node));
+      masters.call(action, new ClusterAdminRequest.RemoveMaster(node));
     } else {
-      masters.call(action, new AdminRequest.RemoveNode(node));
+      masters.call(action, new ClusterAdminRequest.RemoveNode(node));
     }
     masters.call(
         "revoke the certificate of the removed node " + node,
-        new AdminRequest.Revoke(new PeerIdentity(known.role(), node)));
+        new ClusterAdminRequest.Revoke(new PeerIdentity(known.role(), node)));
     return known;
   }
 
@@ -165,7 +165,7 @@ public final class ClusterAdmin {
     var known = new LinkedHashSet<>(List.of(PeerIdentity.FIRST_ADMIN));
     status().nodes().forEach(node -> known.add(new PeerIdentity(node.role(), node.name())));
     masters
-        .call(action, new AdminRequest.ListEnrolledPeers(-1))
+        .call(action, new ClusterAdminRequest.ListEnrolledPeers(-1))
         .enrolled()
         .forEach(each -> known.add(each.peer()));
     if (!known.contains(peer)) {
@@ -175,7 +175,7 @@ public final class ClusterAdmin {
           "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
     }
-    masters.call(action, new AdminRequest.Revoke(peer));
+    masters.call(action, new ClusterAdminRequest.Revoke(peer));
   }
 
   /// Adds a running master to the Raft group.
@@ -187,7 +187,7 @@ public final class ClusterAdmin {
       throws StorageSystemException {
     masters.call(
         "add the master " + node,
-        new AdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
+        new ClusterAdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
     return node(node);
   }
 
@@ -195,7 +195,7 @@ public final class ClusterAdmin {
   ///
   /// @throws StorageSystemException.Unreachable if there is no leader
   public ClusterView rebalance(boolean running) throws StorageSystemException {
-    masters.call("start or stop the rebalance", new AdminRequest.Rebalance(running));
+    masters.call("start or stop the rebalance", new ClusterAdminRequest.Rebalance(running));
     return status();
   }
 
@@ -208,7 +208,7 @@ public final class ClusterAdmin {
       throw new StorageSystemException.InvalidArgument(
           "the limit must not be negative; use 0 for no limit");
     }
-    masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
+    masters.call("limit repair", new ClusterAdminRequest.LimitRepair(bytesPerSecond));
     return status();
   }
 
@@ -216,7 +216,7 @@ public final class ClusterAdmin {
   ///
   /// @throws StorageSystemException.Unreachable if there is no leader
   public ClusterView scan() throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
     return status();
   }
 
@@ -229,7 +229,7 @@ public final class ClusterAdmin {
     var scrub =
         masters.call(
             "send the scrub request to %s".formatted(node),
-            new AdminRequest.ScrubNode(node, action));
+            new ClusterAdminRequest.ScrubNode(node, action));
     return new ScrubView(
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
@@ -300,9 +300,9 @@ public final class ClusterAdmin {
   ///
   /// @param stale whether any master may respond; the page then indicates if it may be outdated
   /// @throws StorageSystemException.Unreachable if no suitable master responds
-  public FilePage listFiles(FileQuery query, boolean stale) throws StorageSystemException {
+  public FileListingPage listFiles(FileListingQuery query, boolean stale) throws StorageSystemException {
     return masters.withClient(
-        "list the files", client -> client.call(new FileRequest.ListFiles(query, stale)));
+        "list the files", client -> client.call(new ClusterFileRequest.ListFiles(query, stale)));
   }
 
   /// Converts a file operation failure to the storage model.
@@ -310,46 +310,46 @@ public final class ClusterAdmin {
     return ClusterErrorMapper.of(action, cause);
   }
 
-  /// Creates a backup; see [BackupLocation#create].
+  /// Creates a backup; see [ClusterBackupLocation#create].
   ///
   /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
-  public BackupSummary backUp(BackupLocation location, BackupKind kind, ProgressMonitor progress)
+  public ClusterBackupSummary backUp(ClusterBackupLocation location, ClusterBackupKind kind, ProgressMonitor progress)
       throws StorageSystemException {
     return masters.withClient("take a backup", client -> location.create(kind, client, progress));
   }
 
-  /// Queries or advances a restore; see [AdminRequest.Restore].
+  /// Queries or advances a restore; see [ClusterAdminRequest.Restore].
   ///
   /// @throws StorageSystemException.Unreachable if there is no leader
-  public RestoreReport restore(List<String> without) throws StorageSystemException {
-    return masters.call("get the restore status", new AdminRequest.Restore(without));
+  public MasterRestoreReport restore(List<String> without) throws StorageSystemException {
+    return masters.call("get the restore status", new ClusterAdminRequest.Restore(without));
   }
 
-  /// Adopts orphan extents as a new volume and returns its UUID; see [AdminRequest.Adopt].
+  /// Adopts orphan extents as a new volume and returns its UUID; see [ClusterAdminRequest.Adopt].
   ///
   /// @throws StorageSystemException if the name is invalid or the masters reject the request
   public String adopt(String orphanId, String name, @Nullable String over)
       throws StorageSystemException {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
-    masters.call("adopt the orphan extents", new AdminRequest.Adopt(orphanId, uuid, name, over));
+    masters.call("adopt the orphan extents", new ClusterAdminRequest.Adopt(orphanId, uuid, name, over));
     return uuid;
   }
 
-  /// Recovers files; see [FileRecovery#run].
+  /// Recovers files; see [ClusterFileRecovery#run].
   ///
   /// @throws StorageSystemException if the recovery fails
-  public FileRecovery.Result recoverFiles(FileRecovery.Options options, ProgressMonitor progress)
+  public ClusterFileRecovery.Result recoverFiles(ClusterFileRecovery.Options options, ProgressMonitor progress)
       throws StorageSystemException {
     return masters.withClient(
-        "recover the files", client -> FileRecovery.run(client, options, progress));
+        "recover the files", client -> ClusterFileRecovery.run(client, options, progress));
   }
 
-  /// Discards orphan extents and returns the updated report; see [AdminRequest.Discard].
+  /// Discards orphan extents and returns the updated report; see [ClusterAdminRequest.Discard].
   ///
   /// @throws StorageSystemException if the leader is unreachable or rejects the request
-  public RestoreReport discard(String orphanId) throws StorageSystemException {
-    masters.call("discard the orphan extents", new AdminRequest.Discard(orphanId));
+  public MasterRestoreReport discard(String orphanId) throws StorageSystemException {
+    masters.call("discard the orphan extents", new ClusterAdminRequest.Discard(orphanId));
     return restore(List.of());
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.VolumeSpaceBreakdown;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -19,7 +19,7 @@ import java.util.TreeMap;
 /// no journal or lock is needed. Thread-safe.
 ///
 /// @param system the system name
-record ClusterChangeExecutor(String system, MasterConnection masters, VolumeDataAccessor content) {
+record ClusterChangeExecutor(String system, MasterConnection masters, ClusterVolumeDataAccessor content) {
   /// Plans the change and asks the masters to validate it and estimate its effect on space.
   Plan plan(Change change, PlanId id) throws StorageSystemException {
     // Read first, so that concurrent changes are ordered after the plan.
@@ -28,7 +28,7 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
     var batch = builder.batch();
     if (batch.isPresent()) {
       describe(
-          masters.call(builder.description(), new AdminRequest.PreviewChange(batch.get())),
+          masters.call(builder.description(), new ClusterAdminRequest.PreviewChange(batch.get())),
           builder);
     }
     return builder.plan(system, change, masters.uuid());
@@ -105,7 +105,7 @@ record ClusterChangeExecutor(String system, MasterConnection masters, VolumeData
     try {
       masters.call(
           builder.description(),
-          new AdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
+          new ClusterAdminRequest.Submit(builder.id().text(), builder.batch().orElseThrow()));
     } catch (StorageSystemException.Unreachable unreachable) {
       throw new StorageSystemException.TimedOut(
           "%s; the change may still have been applied, so check before you retry"

@@ -3,7 +3,7 @@ package io.lumeo.cluster.driver;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -41,7 +41,7 @@ public final class ClusterDriver implements StorageDriver {
       Map<String, String> options,
       Path state,
       InstantSource clock,
-      VolumeInspector host)
+      VolumeFileSystemInspector host)
       throws StorageSystemException {
     return new ClusterStorageSystem(name, credentials(name, options), host, state, clock);
   }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -174,7 +174,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
               "the nodes run these versions: %s".formatted(String.join(", ", versions)),
               Remedy.manual("Finish the upgrade.")));
     }
-    all.addAll(BottleneckDetector.detect(status.datanodeStats()));
+    all.addAll(ClusterBottleneckDetector.detect(status.datanodeStats()));
     return all;
   }
 
@@ -197,7 +197,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
 
   /// With datanodes of unequal size, this happens while raw usage is below every threshold.
   private boolean lacksUsableSpace() {
-    var usable = UsableSpace.of(status);
+    var usable = ClusterUsableSpace.of(status);
     return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
   }
 
@@ -237,7 +237,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       for (var disk : datanode.status().disks()) {
         if (disk.isOutOfSpace()) {
           problems.add(
-              StatusAlertMapper.alertOf(ClusterProblems.datanodeFileSystemFull(disk.name(), node)));
+              StatusAlertMapper.alertOf(ClusterProblemFactory.datanodeFileSystemFull(disk.name(), node)));
         } else if (disk.failure() != null) {
           add(
               ProblemCode.DISK_FAILED,

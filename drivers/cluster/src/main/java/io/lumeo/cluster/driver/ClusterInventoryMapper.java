@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
+import io.lumeo.cluster.protocol.ClusterAdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -17,7 +17,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.PoolRemedies;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotNamingRules;
 import io.lumeo.storage.naming.VolumeTags;
 import java.time.Instant;
@@ -60,7 +60,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
 
   /// Volumes are in the order of their creation.
   Inventory of(String system, VolumePage volumes, Instant now) {
-    var exports = new ExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
+    var exports = new NbdExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
     var ordered =
         volumes.volumes().stream()
             .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));
@@ -108,10 +108,10 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
             StorageCapability.NODES),
         RaidLayout.LINEAR,
         null,
-        UsableSpace.of(status).usage());
+        ClusterUsableSpace.of(status).usage());
   }
 
-  private Volume volume(VolumeInfo volume, ExportNameResolver exports) {
+  private Volume volume(VolumeInfo volume, NbdExportNameResolver exports) {
     return new Volume(
         volume.uuid(),
         volume.name(),
@@ -179,7 +179,7 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
 
   /// Returns the NBD URI at the gateway that holds the lease, or else at any live one, preferring
   /// the floating socket.
-  private @Nullable String address(VolumeInfo volume, ExportNameResolver exports) {
+  private @Nullable String address(VolumeInfo volume, NbdExportNameResolver exports) {
     if (volume.trashed()) {
       return null;
     }

@@ -9,7 +9,7 @@ import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
-import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,7 +65,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
 
   /// The masters neither serve a volume in the trash nor reserve space for it.
   @Override
-  protected void update(VolumeUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
     var volume = catalog().get(update.uuid());
     Boolean trashed = (update.entersTrash() || update.leavesTrash()) ? update.entersTrash() : null;
     if (trashed != null || volume.trashed()) {

@@ -22,7 +22,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
 
   ClusterPlanBuilder plan(Change change) throws StorageSystemException {
     builder.checkNoIncompleteCopy(change);
-    var creation = new VolumeCreationPlanner(pool, volumes, builder);
+    var creation = new ClusterVolumeCreationPlanner(pool, volumes, builder);
     var trash = new TrashPlanner<>(builder);
     return switch (change) {
       case Change.CreateVolume c -> creation.volume(c);
@@ -89,7 +89,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
-  private ClusterPlanBuilder rollBack(Change.RollBack change, VolumeCreationPlanner creation)
+  private ClusterPlanBuilder rollBack(Change.RollBack change, ClusterVolumeCreationPlanner creation)
       throws StorageSystemException {
     var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
@@ -113,7 +113,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
   /// A partitioned gateway keeps its clients and would resume its lease on return. A rollback
   /// prevents that and is rejected while a lease is held, so this rolls back to the current
   /// content.
-  private ClusterPlanBuilder fenceGateways(String uuid, VolumeCreationPlanner creation)
+  private ClusterPlanBuilder fenceGateways(String uuid, ClusterVolumeCreationPlanner creation)
       throws StorageSystemException {
     var volume = writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();

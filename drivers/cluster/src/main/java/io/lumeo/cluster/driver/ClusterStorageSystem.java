@@ -1,22 +1,22 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsageExplanation;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.SnapshotDelta;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -53,9 +53,9 @@ final class ClusterStorageSystem implements StorageSystem {
   private final String name;
   private final Path credentials;
   private final MasterConnection masters;
-  private final VolumeDataAccessor content;
+  private final ClusterVolumeDataAccessor content;
   private final ClusterChangeExecutor changes;
-  private final @Nullable VolumeInspector host;
+  private final @Nullable VolumeFileSystemInspector host;
   private final Path state;
   private final InstantSource clock;
 
@@ -72,13 +72,13 @@ final class ClusterStorageSystem implements StorageSystem {
   ClusterStorageSystem(
       String name,
       Path credentials,
-      @Nullable VolumeInspector host,
+      @Nullable VolumeFileSystemInspector host,
       Path state,
       InstantSource clock) {
     this.name = name;
     this.credentials = credentials;
     this.masters = new MasterConnection(credentials);
-    this.content = new VolumeDataAccessor(masters);
+    this.content = new ClusterVolumeDataAccessor(masters);
     this.changes = new ClusterChangeExecutor(name, masters, content);
     this.host = host;
     this.state = state;
@@ -135,7 +135,7 @@ final class ClusterStorageSystem implements StorageSystem {
     var scan = scan();
     var spaces =
         spaces(scan.volumes().values()).stream()
-            .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
+            .collect(Collectors.toMap(ReclaimableSnapshotSpace::snapshot, space -> space));
     return ClusterHealthCheck.of(scan.status())
         .result(
             advisors.apply(scan.inventory()).withSnapshotSpace(spaces),
@@ -169,21 +169,21 @@ final class ClusterStorageSystem implements StorageSystem {
   // --- space
 
   @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
     return spaces(masters.volumes(false).volumes());
   }
 
-  private static List<SnapshotSpace> spaces(Collection<VolumeInfo> volumes) {
+  private static List<ReclaimableSnapshotSpace> spaces(Collection<VolumeInfo> volumes) {
     return volumes.stream()
         .filter(volume -> volume.snapshot() && volume.uniqueBytes() >= 0)
-        .map(volume -> new SnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
+        .map(volume -> new ReclaimableSnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
         .toList();
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
+    masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
     return masters.volumes(false).volumes().stream()
         .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
         .collect(Collectors.toMap(VolumeInfo::uuid, VolumeInfo::uniqueBytes));
@@ -191,8 +191,8 @@ final class ClusterStorageSystem implements StorageSystem {
 
   @Override
   public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
-    masters.call("scan the cluster's space usage", new AdminRequest.ScanSpace());
-    var explanation = masters.call("explain a volume", new AdminRequest.ExplainSpace(volume));
+    masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
+    var explanation = masters.call("explain a volume", new ClusterAdminRequest.ExplainSpace(volume));
     return SpaceExplanationMapper.of(explanation, masters.status().geometry());
   }
 
@@ -219,7 +219,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     if (host == null) {
       throw new StorageSystemException.Unsupported(
@@ -232,7 +232,7 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   private CloneBasedInspector inspections() {
-    var inspector = Objects.requireNonNullElse(host, VolumeInspector.NONE);
+    var inspector = Objects.requireNonNullElse(host, VolumeFileSystemInspector.NONE);
     return new CloneBasedInspector(
         this,
         (inspection, clone, request, progress) ->

@@ -28,7 +28,7 @@ public record ClusterView(
     long term,
     boolean rebalancing,
     long repairBytesPerSecond,
-    UsableSpace usable,
+    ClusterUsableSpace usable,
     ClusterStatus.SpaceUsage space,
     RepairSummary healing,
     List<NodeView> nodes) {
@@ -61,7 +61,7 @@ public record ClusterView(
         status.masters().term(),
         healing.rebalancing(),
         healing.bytesPerSecond(),
-        UsableSpace.of(status),
+        ClusterUsableSpace.of(status),
         status.space(),
         new RepairSummary(
             healing.extents(),

@@ -2,10 +2,10 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.ReplicatedVolume;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.SerialEventLoop;
 import io.lumeo.cluster.network.TlsRpcTransport;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
@@ -30,7 +30,7 @@ final class EmbeddedGateway implements Closeable {
   private final Gateway gateway;
   private final ExtentGeometry geometry;
 
-  private EmbeddedGateway(AdminClient admin, ClusterStatus status) {
+  private EmbeddedGateway(ClusterAdminClient admin, ClusterStatus status) {
     // Unique, as several commands may use the same credentials at once.
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
     geometry = status.geometry();
@@ -46,7 +46,7 @@ final class EmbeddedGateway implements Closeable {
   static EmbeddedGateway start(MasterConnection masters) throws StorageSystemException {
     return masters.withClient(
         "query the cluster's masters",
-        admin -> new EmbeddedGateway(admin, admin.call(new AdminRequest.GetStatus(false))));
+        admin -> new EmbeddedGateway(admin, admin.call(new ClusterAdminRequest.GetStatus(false))));
   }
 
   ExtentGeometry geometry() {

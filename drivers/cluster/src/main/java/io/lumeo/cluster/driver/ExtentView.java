@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import java.util.List;
 
@@ -28,7 +28,7 @@ public record ExtentView(
     List<String> located,
     List<String> current,
     List<String> alive) {
-  static ExtentView of(AdminRequest.ExtentInfo extent) {
+  static ExtentView of(ClusterAdminRequest.ExtentInfo extent) {
     var slot = extent.slot();
     return new ExtentView(
         slot.index(),

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.NodeCredentials;
-import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.AdminRequest.ExtentInfo;
-import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest.ExtentInfo;
+import io.lumeo.cluster.protocol.ClusterAdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
@@ -36,7 +36,7 @@ final class MasterConnection {
   private final Path directory;
 
   // Guarded by this.
-  private @Nullable AdminClient client;
+  private @Nullable ClusterAdminClient client;
   private int users;
   private boolean wasUsed;
 
@@ -48,11 +48,11 @@ final class MasterConnection {
   /// A task that uses a connected client.
   @FunctionalInterface
   interface ClientTask<T> {
-    T run(AdminClient client) throws IOException;
+    T run(ClusterAdminClient client) throws IOException;
   }
 
   /// @param action the action, for error messages: `list the volumes`
-  <R extends Record> R call(String action, AdminRequest<R> request) throws StorageSystemException {
+  <R extends Record> R call(String action, ClusterAdminRequest<R> request) throws StorageSystemException {
     return withClient(action, open -> open.call(request));
   }
 
@@ -78,10 +78,10 @@ final class MasterConnection {
     try {
       return withClient(
           action,
-          open -> open.call(new AdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
+          open -> open.call(new ClusterAdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
     } catch (StorageSystemException.Unreachable _) {
       // If no master answers at all, this fails in the same way.
-      var any = call(action, new AdminRequest.GetStatus(true));
+      var any = call(action, new ClusterAdminRequest.GetStatus(true));
       return any.stale() && any.masters().leader() != null ? leaderStatusOr(any) : any;
     }
   }
@@ -89,7 +89,7 @@ final class MasterConnection {
   /// A master that knows a leader suggests that the first attempt was only slow.
   private ClusterStatus leaderStatusOr(ClusterStatus stale) throws StorageSystemException {
     try {
-      return call("query the cluster's masters", new AdminRequest.GetStatus(false));
+      return call("query the cluster's masters", new ClusterAdminRequest.GetStatus(false));
     } catch (StorageSystemException.Unreachable _) {
       return stale;
     }
@@ -116,12 +116,12 @@ final class MasterConnection {
 
   private VolumePage page(@Nullable String after, boolean stale) throws StorageSystemException {
     return call(
-        "list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE_SIZE, stale));
+        "list the cluster's volumes", new ClusterAdminRequest.ListVolumes(after, PAGE_SIZE, stale));
   }
 
   /// Returns the given volumes and snapshots, skipping missing ones.
   VolumePage get(String... uuids) throws StorageSystemException {
-    return call("query the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
+    return call("query the cluster's masters", new ClusterAdminRequest.GetVolumes(List.of(uuids)));
   }
 
   Optional<VolumeInfo> find(String uuid) throws StorageSystemException {
@@ -135,7 +135,7 @@ final class MasterConnection {
       var page =
           call(
                   "list the extents of a volume",
-                  new AdminRequest.ListExtents(volume, all.size(), PAGE_SIZE))
+                  new ClusterAdminRequest.ListExtents(volume, all.size(), PAGE_SIZE))
               .extents();
       all.addAll(page);
       if (page.size() < PAGE_SIZE) {
@@ -144,7 +144,7 @@ final class MasterConnection {
     }
   }
 
-  private synchronized AdminClient acquire() throws StorageSystemException {
+  private synchronized ClusterAdminClient acquire() throws StorageSystemException {
     if (client == null) {
       if (Files.notExists(directory)
           || (Files.isReadable(directory) && !NodeCredentials.exist(directory))) {
@@ -155,7 +155,7 @@ final class MasterConnection {
                 .withInstruction("specify the directory created by '{command}'"));
       }
       try {
-        client = AdminClient.open(directory);
+        client = ClusterAdminClient.open(directory);
       } catch (AccessDeniedException e) {
         throw new StorageSystemException.Denied(
             "cannot read the credentials in %s: permission denied; run this as their owner"

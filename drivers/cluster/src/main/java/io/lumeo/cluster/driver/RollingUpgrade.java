@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.RpcHandshake;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity.Role;
 import io.lumeo.cluster.protocol.SoftwareVersion;
@@ -154,7 +154,7 @@ public final class RollingUpgrade {
                   "contact " + step.node(),
                   client ->
                       client.call(
-                          step.address(), new AdminRequest.GetStatus(true), REQUEST_TIMEOUT))
+                          step.address(), new ClusterAdminRequest.GetStatus(true), REQUEST_TIMEOUT))
               .masters();
       return unless(
           own.leader() != null && own.appliedIndex() >= committed,
@@ -283,7 +283,7 @@ public final class RollingUpgrade {
   }
 
   private void setMode(String node, NodeMode mode) throws StorageSystemException {
-    masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
+    masters.call("change the mode of " + node, new ClusterAdminRequest.SetMode(node, mode));
   }
 
   /// Ends the maintenance of a datanode when it is closed.

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.cluster.protocol.AdminRequest.VolumePage;
+import io.lumeo.cluster.protocol.ClusterAdminRequest.VolumePage;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -12,14 +12,14 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.SoftwareVersion;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.health.ChangeRemedyConverter;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -36,13 +36,13 @@ class ClusterHealthCheckTest {
   private static final ClusterStatus.SpaceUsage SPACE =
       new ClusterStatus.SpaceUsage(100, 0, 0, 0, 0, 0, 0);
   private static final String POOL = ClusterInventoryMapper.POOL;
-  private static final Problem DOWN = ClusterProblems.datanodeDown("d1");
-  private static final Problem KEPT_OUT = ClusterProblems.datanodeStale("d1");
-  private static final Problem OVERDUE = ClusterProblems.maintenanceOverdue("d1", 24);
-  private static final Problem UNHEARD = ClusterProblems.heartbeatsMissing("d1", "m");
+  private static final Problem DOWN = ClusterProblemFactory.datanodeDown("d1");
+  private static final Problem KEPT_OUT = ClusterProblemFactory.datanodeStale("d1");
+  private static final Problem OVERDUE = ClusterProblemFactory.maintenanceOverdue("d1", 24);
+  private static final Problem UNHEARD = ClusterProblemFactory.heartbeatsMissing("d1", "m");
   private static final Problem CONFLICT =
-      ClusterProblems.protocolConflict("d1", SoftwareVersion.CURRENT, "they do not run together");
-  private static final Problem NOT_HEALED = ClusterProblems.repairBlocked(2, "no room");
+      ClusterProblemFactory.protocolConflict("d1", SoftwareVersion.CURRENT, "they do not run together");
+  private static final Problem NOT_HEALED = ClusterProblemFactory.repairBlocked(2, "no room");
 
   private final List<ClusterStatus.NodeVersion> versions = new ArrayList<>();
   private final List<ClusterStatus.CopyProgress> copies = new ArrayList<>();
@@ -55,19 +55,19 @@ class ClusterHealthCheckTest {
 
   @Test
   void eachProblemOfTheStatusRaisesItsAlert() {
-    assertAlert(ClusterProblems.datanodeDiskFull("a", "d1", 90), "disk-nearly-full " + POOL);
-    assertAlert(ClusterProblems.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
-    assertAlert(ClusterProblems.placementViolated(3), "replicas-colocated " + POOL);
+    assertAlert(ClusterProblemFactory.datanodeDiskFull("a", "d1", 90), "disk-nearly-full " + POOL);
+    assertAlert(ClusterProblemFactory.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
+    assertAlert(ClusterProblemFactory.placementViolated(3), "replicas-colocated " + POOL);
     assertAlert(
-        ClusterProblems.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
+        ClusterProblemFactory.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
     assertAlert(KEPT_OUT, "restore-unfinished d1");
-    assertAlert(ClusterProblems.extentsOrphaned(2), "restore-unfinished " + POOL);
-    assertAlert(ClusterProblems.segmentsHeld(2), "restore-unfinished " + POOL);
+    assertAlert(ClusterProblemFactory.extentsOrphaned(2), "restore-unfinished " + POOL);
+    assertAlert(ClusterProblemFactory.segmentsHeld(2), "restore-unfinished " + POOL);
     assertAlert(CONFLICT, "node-down d1");
     assertAlert(UNHEARD, "node-down d1");
     assertAlert(OVERDUE, "flag-left-set d1");
-    assertAlert(ClusterProblems.datanodeDecommissioned("d1"), "note cluster-problem d1");
-    assertAlert(ClusterProblems.backupRunning(), "note cluster-problem " + POOL);
+    assertAlert(ClusterProblemFactory.datanodeDecommissioned("d1"), "note cluster-problem d1");
+    assertAlert(ClusterProblemFactory.backupRunning(), "note cluster-problem " + POOL);
     assertAlert(NOT_HEALED, "note cluster-problem " + POOL);
     assertAlert(Problem.of(ProblemCode.UNKNOWN, "", ""), "cluster-problem " + POOL);
   }
@@ -132,12 +132,12 @@ class ClusterHealthCheckTest {
 
   @Test
   void aLeaderThatServesNothingIsCritical() {
-    assertThat(found(ClusterProblems.rollbackDetected("d1")))
+    assertThat(found(ClusterProblemFactory.rollbackDetected("d1")))
         .containsExactly("masters-rolled-back " + POOL);
     assertThat(
-            ClusterHealthCheck.of(status(ClusterProblems.rollbackDetected("d1"))).health().state())
+            ClusterHealthCheck.of(status(ClusterProblemFactory.rollbackDetected("d1"))).health().state())
         .isEqualTo(HealthStatus.State.FAILED);
-    assertThat(found(ClusterProblems.historyUnconfirmed("d1")))
+    assertThat(found(ClusterProblemFactory.historyUnconfirmed("d1")))
         .containsExactly("data-unavailable " + POOL);
   }
 
@@ -150,7 +150,7 @@ class ClusterHealthCheckTest {
 
   @Test
   void fullDisksAreAPoolProblem() {
-    var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
+    var status = status(ClusterProblemFactory.datanodeDiskFull("a", "d1", 90));
     var inventory =
         new ClusterInventoryMapper(status)
             .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);
@@ -163,7 +163,7 @@ class ClusterHealthCheckTest {
 
   @Test
   void forFullDisksTheSnapshotThatFreesMostIsOfferedFirstButNeverTheNewest() {
-    var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
+    var status = status(ClusterProblemFactory.datanodeDiskFull("a", "d1", 90));
     var volumes =
         List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
     var inventory =
@@ -177,9 +177,9 @@ class ClusterHealthCheckTest {
                 List.of())
             .withSnapshotSpace(
                 Map.of(
-                    "small", new SnapshotSpace("small", 10, 10),
-                    "large", new SnapshotSpace("large", 20, 20),
-                    "newest", new SnapshotSpace("newest", 30, 30)));
+                    "small", new ReclaimableSnapshotSpace("small", 10, 10),
+                    "large", new ReclaimableSnapshotSpace("large", 20, 20),
+                    "newest", new ReclaimableSnapshotSpace("newest", 30, 30)));
 
     var advice =
         ClusterHealthCheck.of(status).result(advisor, silences).problems().getFirst().remedies();
@@ -192,7 +192,7 @@ class ClusterHealthCheckTest {
   @Test
   void theCommandsOfTheMastersGetTheOptionsThatFindTheCluster() {
     var status =
-        status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
+        status(OVERDUE, ClusterProblemFactory.extentsOrphaned(2), ClusterProblemFactory.segmentsHeld(2));
     var inventory =
         new ClusterInventoryMapper(status)
             .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);

@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -31,9 +31,9 @@ class ClusterViewTest {
   void everyLineThatRequiresActionMakesTheClusterAndItsPoolUnhealthy() {
     for (var line :
         List.of(
-            ClusterProblems.datanodeDiskFull("a", "d1", 90),
-            ClusterProblems.placementViolated(1),
-            ClusterProblems.heartbeatsMissing("d2", "m"),
+            ClusterProblemFactory.datanodeDiskFull("a", "d1", 90),
+            ClusterProblemFactory.placementViolated(1),
+            ClusterProblemFactory.heartbeatsMissing("d2", "m"),
             Problem.of(ProblemCode.UNKNOWN, "", ""))) {
       var status = status(List.of(line));
       assertThat(status.isHealthy()).isFalse();
@@ -41,7 +41,7 @@ class ClusterViewTest {
           .isNotEqualTo(HealthStatus.State.OK)
           .isEqualTo(new ClusterInventoryMapper(status).usage().health().state());
     }
-    var noted = ClusterView.of(status(List.of(ClusterProblems.backupRunning())));
+    var noted = ClusterView.of(status(List.of(ClusterProblemFactory.backupRunning())));
     assertThat(noted.health()).isEqualTo(HealthStatus.State.OK);
     assertThat(noted.problems()).isEmpty();
     assertThat(noted.notes()).hasSize(1);
@@ -50,17 +50,17 @@ class ClusterViewTest {
   @Test
   void usableSpaceLeavesOutReplicasTheReserveAndDatanodesThatAreDown() {
     var small = datanode(true, 100, 0);
-    assertThat(usable(small, small, small, small)).isEqualTo(new UsableSpace(106, 106, 3));
+    assertThat(usable(small, small, small, small)).isEqualTo(new ClusterUsableSpace(106, 106, 3));
     assertThat(usable(small, small, small, datanode(false, 100, 0)))
-        .isEqualTo(new UsableSpace(80, 80, 3));
-    assertThat(usable(small, small, datanode(true, 9000, 0))).isEqualTo(new UsableSpace(80, 80, 3));
-    assertThat(usable(small, small, datanode(true, 100, 90))).isEqualTo(new UsableSpace(80, 0, 3));
-    assertThat(usable(small, small)).isEqualTo(new UsableSpace(80, 80, 2));
-    assertThat(usable()).isEqualTo(new UsableSpace(0, 0, 1));
+        .isEqualTo(new ClusterUsableSpace(80, 80, 3));
+    assertThat(usable(small, small, datanode(true, 9000, 0))).isEqualTo(new ClusterUsableSpace(80, 80, 3));
+    assertThat(usable(small, small, datanode(true, 100, 90))).isEqualTo(new ClusterUsableSpace(80, 0, 3));
+    assertThat(usable(small, small)).isEqualTo(new ClusterUsableSpace(80, 80, 2));
+    assertThat(usable()).isEqualTo(new ClusterUsableSpace(0, 0, 1));
   }
 
-  private static UsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {
-    return UsableSpace.of(JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
+  private static ClusterUsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {
+    return ClusterUsableSpace.of(JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
   }
 
   private static ClusterStatus.DatanodeInfo datanode(boolean up, long size, long allocated) {
@@ -72,7 +72,7 @@ class ClusterViewTest {
   void aClusterIsNotCalledOkWhileADatanodeIsSilent() {
     assertThat(ClusterView.of(status(List.of())).health()).isEqualTo(HealthStatus.State.OK);
 
-    var view = ClusterView.of(status(List.of(ClusterProblems.heartbeatsMissing("d2", "m"))));
+    var view = ClusterView.of(status(List.of(ClusterProblemFactory.heartbeatsMissing("d2", "m"))));
 
     assertThat(view.health()).isEqualTo(HealthStatus.State.DEGRADED);
     assertThat(view.healthReason()).startsWith("d2 is not responding");

@@ -10,9 +10,9 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmStateReader;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.plan.RollbackPlanner;
-import io.lumeo.lvm.plan.StepCondition;
+import io.lumeo.lvm.plan.PlanStepCondition;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.problem.RemedyAction;
@@ -39,7 +39,7 @@ import java.util.TreeMap;
 /// Runs the steps of one plan as commands on a host. Each step is verified against the host's
 /// state, which takes precedence over the exit status. After a timeout the result is unknown. Not
 /// thread-safe.
-public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
+public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
   /// briefly.
   public static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
@@ -48,7 +48,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
 
   private final CommandRunner commands;
   private final LvmStateReader reader;
-  private final ExecutablePlan<LvmStep> draft;
+  private final ExecutablePlan<LvmPlanStep> draft;
   private final LvmHostState before;
   private final List<String> output = new ArrayList<>();
   private LvmHostState now;
@@ -66,7 +66,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   public LvmStepRunner(
       CommandRunner commands,
       LvmStateReader reader,
-      ExecutablePlan<LvmStep> draft,
+      ExecutablePlan<LvmPlanStep> draft,
       LvmHostState before) {
     this.commands = commands;
     this.reader = reader;
@@ -78,11 +78,11 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   /// Rereads only the state that this plan's conditions need.
   @Override
   public void refresh() throws StorageSystemException {
-    look(draft.steps().stream().map(LvmStep::postcondition).toList());
+    look(draft.steps().stream().map(LvmPlanStep::postcondition).toList());
   }
 
   /// Reads what these conditions need: LVM's report and the contents of some volumes.
-  private void look(List<StepCondition> conditions) throws StorageSystemException {
+  private void look(List<PlanStepCondition> conditions) throws StorageSystemException {
     var volumes = volumesToProbe(conditions);
     boolean contentsOnly = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
     now = contentsOnly ? reader.withContents(now, volumes) : reader.refresh(before, volumes);
@@ -94,7 +94,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     newest = true;
   }
 
-  private Set<String> volumesToProbe(List<StepCondition> conditions) {
+  private Set<String> volumesToProbe(List<PlanStepCondition> conditions) {
     var volumes = new HashSet<String>();
     conditions.forEach(condition -> condition.volumeToProbe(now.report()).ifPresent(volumes::add));
     return volumes;
@@ -106,39 +106,39 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   }
 
   @Override
-  public boolean isRerunOnResume(LvmStep step) {
+  public boolean isRerunOnResume(LvmPlanStep step) {
     return step.isAlwaysRerun();
   }
 
   @Override
-  public boolean isReversible(LvmStep step) {
+  public boolean isReversible(LvmPlanStep step) {
     return !step.undo().isEmpty();
   }
 
   @Override
-  public boolean needsNoUndo(LvmStep step) {
+  public boolean needsNoUndo(LvmPlanStep step) {
     return step.harmless();
   }
 
   /// A started file system growth must be finished, even as the plan's only step.
   @Override
-  public boolean mustComplete(LvmStep step) {
+  public boolean mustComplete(LvmPlanStep step) {
     return step.growsContent();
   }
 
   @Override
-  public Optional<String> backup(LvmStep step) {
+  public Optional<String> backup(LvmPlanStep step) {
     return step.backup();
   }
 
   @Override
-  public boolean isDone(LvmStep step) {
+  public boolean isDone(LvmPlanStep step) {
     return !step.isAlwaysRerun() && step.postcondition().holds(now);
   }
 
   @Override
-  public boolean hasVisibleEffect(LvmStep step) {
-    return step.postcondition() instanceof StepCondition.Created made
+  public boolean hasVisibleEffect(LvmPlanStep step) {
+    return step.postcondition() instanceof PlanStepCondition.Created made
         ? made.find(now).isPresent()
         : isDone(step);
   }
@@ -153,7 +153,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   /// A destructive step is checked against fresh state, even if only a backup has run since the
   /// last read.
   @Override
-  public Optional<String> blockingReason(LvmStep step) throws StorageSystemException {
+  public Optional<String> blockingReason(LvmPlanStep step) throws StorageSystemException {
     boolean upToDate =
         (step.isDestructive() ? newest : fresh)
             && now.contents().keySet().containsAll(volumesToProbe(step.preconditions()));
@@ -162,19 +162,19 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     }
     var failing = firstUnmetPrecondition(step);
     var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
-    while (failing.orElse(null) instanceof StepCondition.NotInUse && waiting.awaitNextAttempt()) {
+    while (failing.orElse(null) instanceof PlanStepCondition.NotInUse && waiting.awaitNextAttempt()) {
       look(step.preconditions());
       failing = firstUnmetPrecondition(step);
     }
     return failing.map(condition -> "precondition no longer holds: " + condition.description());
   }
 
-  private Optional<StepCondition> firstUnmetPrecondition(LvmStep step) {
+  private Optional<PlanStepCondition> firstUnmetPrecondition(LvmPlanStep step) {
     return step.preconditions().stream().filter(condition -> !condition.holds(now)).findFirst();
   }
 
   @Override
-  public void run(LvmStep step, ProgressMonitor progress)
+  public void run(LvmPlanStep step, ProgressMonitor progress)
       throws StepFailedException, StorageSystemException {
     if (step.isPreparation()) {
       return;
@@ -202,14 +202,14 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     }
   }
 
-  private static boolean isSuccess(LvmStep step, CommandResult result) {
+  private static boolean isSuccess(LvmPlanStep step, CommandResult result) {
     return step.successCodes().contains(result.exitCode());
   }
 
   /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
-  private boolean prepare(LvmStep failed)
+  private boolean prepare(LvmPlanStep failed)
       throws HostCommandException, InterruptedException, StepFailedException {
     int index = draft.steps().indexOf(failed);
     if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
@@ -224,9 +224,9 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   }
 
   /// Repeatable steps may be cut short.
-  private static HostCommand command(LvmStep step, ProgressMonitor progress) {
+  private static HostCommand command(LvmPlanStep step, ProgressMonitor progress) {
     var deadline =
-        step.postcondition() instanceof StepCondition.CommandSucceeded
+        step.postcondition() instanceof PlanStepCondition.CommandSucceeded
             ? progress.timeLimit(step.deadline())
             : step.deadline();
     var command = HostCommand.of(step.arguments()).withTimeout(deadline);
@@ -234,7 +234,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   }
 
   /// A command that timed out or was cut off may have succeeded.
-  private Optional<CommandResult> resolveUnknownResult(LvmStep step, HostCommandException failure)
+  private Optional<CommandResult> resolveUnknownResult(LvmPlanStep step, HostCommandException failure)
       throws StorageSystemException {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
@@ -250,10 +250,10 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
         : new TimedOut(text);
   }
 
-  private void check(LvmStep step, CommandResult result)
+  private void check(LvmPlanStep step, CommandResult result)
       throws StepFailedException, StorageSystemException {
     boolean succeeded = isSuccess(step, result);
-    if (step.postcondition() instanceof StepCondition.CommandSucceeded) {
+    if (step.postcondition() instanceof PlanStepCondition.CommandSucceeded) {
       if (!succeeded) {
         throw new StepFailedException(failure(step, result));
       }
@@ -270,7 +270,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     }
     look(List.of(step.postcondition()));
     boolean satisfied = step.postcondition().holds(now);
-    if (!succeeded && (!satisfied || step.postcondition() instanceof StepCondition.Created)) {
+    if (!succeeded && (!satisfied || step.postcondition() instanceof PlanStepCondition.Created)) {
       throw new StepFailedException(failure(step, result));
     }
     sawError |= !succeeded;
@@ -289,22 +289,22 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
     }
   }
 
-  private StorageSystemException failure(LvmStep step, CommandResult result) {
+  private StorageSystemException failure(LvmPlanStep step, CommandResult result) {
     long extentBytes =
         now.report()
             .group(draft.plan().pool())
             .map(group -> group.group().extentBytes())
             .orElse(0L);
-    return LvmError.failure(result.stderr(), step.title(), result.errorLine(), extentBytes);
+    return LvmErrorClassifier.failure(result.stderr(), step.title(), result.errorLine(), extentBytes);
   }
 
   @Override
-  public void rollBack(LvmStep step) throws StorageSystemException {
+  public void rollBack(LvmPlanStep step) throws StorageSystemException {
     fresh = false;
     var undo = HostCommand.of(step.undo()).withTimeout(step.deadline());
     var result = new HostCommandRunner(commands).run(undo);
-    if (step.postcondition() instanceof StepCondition.Created made
-        && made.kind() == StepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT) {
+    if (step.postcondition() instanceof PlanStepCondition.Created made
+        && made.kind() == PlanStepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT) {
       removeLeftoverRealDevice();
     }
     refresh();
@@ -340,7 +340,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
 
   private Optional<String> failedMerge() {
     for (var step : draft.steps()) {
-      if (step.postcondition() instanceof StepCondition.Merging merge && hasFailed(merge)) {
+      if (step.postcondition() instanceof PlanStepCondition.Merging merge && hasFailed(merge)) {
         return Optional.of(
             ("the merge of %s failed, and its origin may be unreadable; keep all its"
                     + " snapshots, check the kernel log and run: %s")
@@ -351,7 +351,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   }
 
   /// LVM hides the snapshot whether its merge waits or has failed.
-  private boolean hasFailed(StepCondition.Merging merge) {
+  private boolean hasFailed(PlanStepCondition.Merging merge) {
     var uuid = draft.plan().change().subject();
     var origin = now.report().volume(uuid).orElse(null);
     boolean wasActive = before.report().volume(uuid).filter(LogicalVolumeRow::active).isPresent();
@@ -395,7 +395,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   public Collection<String> createdVolumes() {
     var made = new ArrayList<String>();
     for (var step : draft.steps()) {
-      if (step.postcondition() instanceof StepCondition.Created condition) {
+      if (step.postcondition() instanceof PlanStepCondition.Created condition) {
         condition.find(now).ifPresent(volume -> made.add(volume.uuid()));
       }
     }
@@ -456,7 +456,7 @@ public final class LvmStepRunner implements PlanStepRunner<LvmStep> {
   public List<String> pending() {
     var waiting = new ArrayList<String>();
     for (var step : draft.steps()) {
-      if (step.postcondition() instanceof StepCondition.Merging(var group, var name)) {
+      if (step.postcondition() instanceof PlanStepCondition.Merging(var group, var name)) {
         // LVM hides a snapshot whose merge waits for the origin.
         now.report()
             .volume(group, name)

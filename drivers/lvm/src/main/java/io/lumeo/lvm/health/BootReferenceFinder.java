@@ -2,11 +2,11 @@ package io.lumeo.lvm.health;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.inventory.BlockProbe;
-import io.lumeo.lvm.inventory.CommandCache;
+import io.lumeo.lvm.inventory.BlkidResult;
+import io.lumeo.lvm.inventory.CommandResultCache;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.VolumeContentReader;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
 import java.util.HashMap;
@@ -23,13 +23,13 @@ import java.util.stream.Stream;
 /// Only a warning is possible. LVM activates a classic snapshot with its origin regardless of
 /// flags. Its lower udev link priority helps only once both devices exist, and not for `blkid`. A
 /// merge would copy a new UUID to the origin.
-public record BootReferenceFinder(CommandCache cache) {
+public record BootReferenceFinder(CommandResultCache cache) {
   private static final HostCommand LINES =
       HostCommand.of(
               List.of(
                   "grep -H -s -i -e uuid -e label -- /etc/fstab /etc/crypttab /proc/cmdline"
                       .split(" ", -1)))
-          .withTimeout(LvmStep.SHORT_TIMEOUT);
+          .withTimeout(LvmPlanStep.SHORT_TIMEOUT);
 
   /// A non-comment line, prefixed with its file name.
   private static final Pattern LINE = Pattern.compile("([^:]+):\\s*+([^#].*)");
@@ -84,11 +84,11 @@ public record BootReferenceFinder(CommandCache cache) {
     if (lines.lines().noneMatch(LINE.asMatchPredicate())) {
       return Optional.empty();
     }
-    var probed = cache.run(BlockProbe.command(List.of(device))).stdout();
-    return findIn(lines, BlockProbe.parse(probed).getOrDefault(device, BlockProbe.EMPTY));
+    var probed = cache.run(BlkidResult.command(List.of(device))).stdout();
+    return findIn(lines, BlkidResult.parse(probed).getOrDefault(device, BlkidResult.EMPTY));
   }
 
-  static Optional<String> findIn(String lines, BlockProbe probe) {
+  static Optional<String> findIn(String lines, BlkidResult probe) {
     return Stream.of("UUID", "LABEL")
         .flatMap(tag -> findReferences(lines, tag, probe.values().getOrDefault(tag, "")))
         .findFirst();

@@ -2,7 +2,7 @@ package io.lumeo.lvm.health;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.lvm.inventory.BlkidResult;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ public final class FileSystemSizeReader {
             .collect(
                 Collectors.groupingBy(SizeQuery::tool, LinkedHashMap::new, Collectors.toList()));
     for (var sameTool : byTool.values()) {
-      for (var batch : BlockProbe.batches(sameTool)) {
+      for (var batch : BlkidResult.batches(sameTool)) {
         sizes.putAll(batch.size() > 1 ? readBatch(host, batch) : Map.of());
         for (var query : batch) {
           if (!sizes.containsKey(query)) {
@@ -99,7 +99,7 @@ public final class FileSystemSizeReader {
     }
     var devices = onDevices.stream().map(SizeQuery::path).distinct().toList();
     var superblocks = new HashMap<String, FileSystemSuperblock>();
-    for (var batch : BlockProbe.batches(devices)) {
+    for (var batch : BlkidResult.batches(devices)) {
       superblocks.putAll(FileSystemSuperblock.read(host, batch));
     }
     var sizes = new HashMap<SizeQuery, Long>();

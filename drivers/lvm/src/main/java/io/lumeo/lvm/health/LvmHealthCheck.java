@@ -25,14 +25,14 @@ public record LvmHealthCheck(
   ///
   /// @param advisor the advisor for the inventory of this state
   public HealthCheckResult diagnose(RemedyAdvisor advisor) {
-    var host = HealthCheckContext.of(advisor, state);
+    var host = LvmHealthCheckContext.of(advisor, state);
     var problems = new ProblemCollector(advisor.inventory());
     new ThinPoolChecks(host, problems).run();
     new LvmSnapshotChecks(host, ambiguousAtBoot, problems).run();
     new LvmVolumeChecks(host, problems).run();
     new VolumeGroupChecks(host, problems).run();
     new LvmHostChecks(host, backups, problems).run();
-    new DeviceChecks(host, problems).run(faults, warnings);
+    new PhysicalVolumeChecks(host, problems).run(faults, warnings);
     return problems.result();
   }
 }

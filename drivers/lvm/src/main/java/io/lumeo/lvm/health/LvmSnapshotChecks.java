@@ -3,7 +3,7 @@ package io.lumeo.lvm.health;
 import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.lvm.inventory.LvmSettings;
+import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.lvm.plan.CowStoreSizer;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.SpaceUsage;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 ///
 /// @param ambiguousAtBoot as in [LvmHealthCheck]
 record LvmSnapshotChecks(
-    HealthCheckContext host, Map<String, String> ambiguousAtBoot, ProblemCollector problems) {
+    LvmHealthCheckContext host, Map<String, String> ambiguousAtBoot, ProblemCollector problems) {
   void run() {
     for (var volume : host.inventory().volumes()) {
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && !hasFailedToMerge(volume)) {
@@ -88,7 +88,7 @@ record LvmSnapshotChecks(
         advice);
   }
 
-  private static String notExtendedReason(LvmSettings settings, boolean monitored) {
+  private static String notExtendedReason(LvmConfValues settings, boolean monitored) {
     if (!settings.snapshots().isEnabled()) {
       return "activation/snapshot_autoextend_threshold is 100";
     }

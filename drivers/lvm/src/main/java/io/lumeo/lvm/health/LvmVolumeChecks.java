@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// LVM-specific health checks of volumes.
-record LvmVolumeChecks(HealthCheckContext host, ProblemCollector problems) {
+record LvmVolumeChecks(LvmHealthCheckContext host, ProblemCollector problems) {
   void run() {
     for (var volume : host.inventory().volumes()) {
       checkRepairCopy(volume);
@@ -29,7 +29,7 @@ record LvmVolumeChecks(HealthCheckContext host, ProblemCollector problems) {
   }
 
   /// Only an operator knows whether a device is permanently lost.
-  static List<Remedy> redundancyRemedies(HealthCheckContext host, String name) {
+  static List<Remedy> redundancyRemedies(LvmHealthCheckContext host, String name) {
     return List.of(
         host.diagnosticCommand("lvs -o+lv_health_status,raid_mismatch_count " + shellQuote(name)),
         manual(

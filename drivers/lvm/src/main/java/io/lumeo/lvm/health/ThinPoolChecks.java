@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// LVM-specific health checks of thin pools.
-record ThinPoolChecks(HealthCheckContext host, ProblemCollector problems) {
+record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
   void run() {
     for (var pool : host.inventory().pools()) {
       if (pool.isThin() && isLocal(pool)) {

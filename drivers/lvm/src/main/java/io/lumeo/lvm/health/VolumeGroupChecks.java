@@ -12,7 +12,7 @@ import io.lumeo.storage.health.ProblemCollector;
 import java.util.List;
 
 /// Health checks of volume groups.
-record VolumeGroupChecks(HealthCheckContext host, ProblemCollector problems) {
+record VolumeGroupChecks(LvmHealthCheckContext host, ProblemCollector problems) {
 
   /// A fraction of the volume group's metadata area. LVM rejects a change that does not fit.
   private static final double METADATA_USAGE_THRESHOLD = 0.85;

@@ -6,10 +6,10 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionReport.Verdict;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 ///
 /// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
 record FileSystemCheck(
-    HostCommandRunner host, PrivateMount mount, DiskContent content, ProgressMonitor progress) {
+    HostCommandRunner host, PrivateMount mount, DiskContentType content, ProgressMonitor progress) {
   private static final int NOT_INSTALLED = 127;
 
   /// The exit statuses after SIGHUP, SIGINT, SIGKILL and SIGTERM.
@@ -40,7 +40,7 @@ record FileSystemCheck(
       return evaluateUnsupported();
     }
     try {
-      mount.mountOnce(content, progress.timeLimit(LvmStep.LONG_TIMEOUT));
+      mount.mountOnce(content, progress.timeLimit(LvmPlanStep.LONG_TIMEOUT));
     } catch (MountFailedException e) {
       return evaluateMountFailure(e, runChecker());
     }
@@ -54,7 +54,7 @@ record FileSystemCheck(
     }
 
     return content.type().isEmpty()
-        ? new DamageProbe(host, content, progress)
+        ? new DamagedFileSystemProbe(host, content, progress)
             .find()
             .map(damage -> resultOf(Verdict.FAILED, damage))
             .orElseGet(() -> CheckOutcome.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
@@ -88,7 +88,7 @@ record FileSystemCheck(
     var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
     try {
       return host.run(
-          content.command(program).withTimeout(progress.timeLimit(LvmStep.LONG_TIMEOUT)));
+          content.command(program).withTimeout(progress.timeLimit(LvmPlanStep.LONG_TIMEOUT)));
     } catch (StorageSystemException.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(

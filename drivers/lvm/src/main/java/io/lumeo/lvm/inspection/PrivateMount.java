@@ -7,8 +7,8 @@ import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionReport.Verdict;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +63,7 @@ public final class PrivateMount implements AutoCloseable {
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
-  void mountOnce(DiskContent content, Duration deadline)
+  void mountOnce(DiskContentType content, Duration deadline)
       throws StorageSystemException, MountFailedException {
     run(content, options(content) + (content.writable() ? "" : ",ro"), deadline, NO_OP, null);
   }
@@ -72,7 +72,7 @@ public final class PrivateMount implements AutoCloseable {
   ///
   /// @param sink receives its output, or null to keep that in the result
   CommandResult read(
-      DiskContent content,
+      DiskContentType content,
       Duration deadline,
       List<String> program,
       @Nullable WritableByteChannel sink)
@@ -80,7 +80,7 @@ public final class PrivateMount implements AutoCloseable {
     return run(content, options(content) + ",ro", deadline, program, sink);
   }
 
-  private String options(DiskContent content) throws StorageSystemException {
+  private String options(DiskContentType content) throws StorageSystemException {
     var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
     if (content.writable() || content.type().equals("ext2")) { // which has no log
       return options;
@@ -103,7 +103,7 @@ public final class PrivateMount implements AutoCloseable {
   }
 
   private CommandResult run(
-      DiskContent content,
+      DiskContentType content,
       String options,
       Duration deadline,
       List<String> program,

@@ -4,10 +4,10 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inspection.PrivateMount.MountFailedException;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class SnapshotFileReader {
       Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
 
   private final PrivateMount mount;
-  private final DiskContent content;
+  private final DiskContentType content;
   private final ProgressMonitor progress;
   private final Map<String, Optional<FileNode>> nodes = new HashMap<>();
   private final Map<String, String> checksums = new HashMap<>();
@@ -72,13 +72,13 @@ final class SnapshotFileReader {
     }
   }
 
-  SnapshotFileReader(PrivateMount mount, DiskContent content, ProgressMonitor progress) {
+  SnapshotFileReader(PrivateMount mount, DiskContentType content, ProgressMonitor progress) {
     this.mount = mount;
     this.content = content;
     this.progress = progress;
   }
 
-  DiskContent content() {
+  DiskContentType content() {
     return content;
   }
 
@@ -195,14 +195,14 @@ final class SnapshotFileReader {
     if (!size.matches("\\d{1,18}")) {
       return Optional.of(HumanFormat.sanitize(stat.errorLine()));
     }
-    if (Long.parseLong(size) > InspectionRequest.MAX_DOWNLOAD_BYTES) {
+    if (Long.parseLong(size) > SnapshotInspectionRequest.MAX_DOWNLOAD_BYTES) {
       return Optional.of(
           "the file is larger than %s"
-              .formatted(HumanFormat.bytes(InspectionRequest.MAX_DOWNLOAD_BYTES)));
+              .formatted(HumanFormat.bytes(SnapshotInspectionRequest.MAX_DOWNLOAD_BYTES)));
     }
     try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
       var head = List.of("head", "-c", size, "--", file.path());
-      mount.read(content, progress.timeLimit(LvmStep.LONG_TIMEOUT), head, sink);
+      mount.read(content, progress.timeLimit(LvmPlanStep.LONG_TIMEOUT), head, sink);
       // Both a read error and a full local disk show up as a size mismatch.
       return sink.size() == Long.parseLong(size)
           ? Optional.empty()
@@ -217,7 +217,7 @@ final class SnapshotFileReader {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }
-    return mount.read(content, progress.timeLimit(LvmStep.LONG_TIMEOUT), program, null);
+    return mount.read(content, progress.timeLimit(LvmPlanStep.LONG_TIMEOUT), program, null);
   }
 
   private static List<List<String>> batches(Collection<String> paths) {

@@ -2,7 +2,7 @@ package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
-            HostCommand.of(LvmCommand.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
+            HostCommand.of(LvmCommandBuilder.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
                 .withTimeout(DEADLINE));
     return new DeviceNameResolver(
         host,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param warnings the tools' warnings, one line each
 public record LvmHostState(
     Instant takenAt,
-    LvmSettings settings,
+    LvmConfValues settings,
     LvmReport report,
     Map<String, DmTargetStatus> status,
     Map<String, VolumeContent> contents,

@@ -1,9 +1,9 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.lvm.LvmTraits;
+import io.lumeo.lvm.LvmPoolTraits;
 import io.lumeo.lvm.health.LvmHealthEvaluator;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
-import io.lumeo.lvm.plan.ExtentRequirement;
+import io.lumeo.lvm.plan.LvmExtentRequirement;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.PhysicalVolumeRow;
@@ -65,7 +65,7 @@ public record LvmInventoryMapper(LvmHostState state) {
     return new Pool(
         group.uuid(),
         group.name(),
-        LvmTraits.volumeGroup(group.name()),
+        LvmPoolTraits.volumeGroup(group.name()),
         null,
         new SpaceUsage(group.sizeBytes(), group.sizeBytes() - free(group)),
         metadata(group),
@@ -114,7 +114,7 @@ public record LvmInventoryMapper(LvmHostState state) {
     return new Pool(
         pool.uuid(),
         pool.name(),
-        LvmTraits.thinPool(group.name()),
+        LvmPoolTraits.thinPool(group.name()),
         group.uuid(),
         data == null ? new SpaceUsage(pool.sizeBytes(), 0) : data,
         VolumeUsageCalculator.metadata(pool, status),
@@ -126,7 +126,7 @@ public record LvmInventoryMapper(LvmHostState state) {
         capabilities(pool, group),
         in.volume(pool.name() + "_tdata")
             .map(in::uncached)
-            .map(ExtentRequirement::layout)
+            .map(LvmExtentRequirement::layout)
             .orElse(RaidLayout.LINEAR),
         options(pool),
         null);
@@ -193,7 +193,7 @@ public record LvmInventoryMapper(LvmHostState state) {
         content == null ? null : fileSystem(content),
         health,
         capabilities(volume, kind, group, content, health),
-        ExtentRequirement.layout(stored),
+        LvmExtentRequirement.layout(stored),
         new Volume.Attributes(
             volume.active() ? volume.path() : null,
             null,

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
 import io.lumeo.commands.HostCommand;
-import io.lumeo.lvm.inventory.LvmSettings.AutoExtendSettings;
+import io.lumeo.lvm.inventory.LvmConfValues.AutoExtendSettings;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.storage.StorageSystemException;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads LVM's configuration by `lvmconfig`, not from `lvm.conf`, so that LVM resolves defaults,
 /// includes, tags and profiles. Queries that nothing needs are skipped.
-public record LvmSettingsReader(CommandCache cache) {
+public record LvmSettingsReader(CommandResultCache cache) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Pattern SETTING =
       Pattern.compile("(?m)^\\s*(\\w+)\\s*=\\s*\"?([^\"\\n]*)\"?$");
@@ -40,7 +40,7 @@ public record LvmSettingsReader(CommandCache cache) {
   ///
   /// @param detailed whether to read all settings, or only those that the report's thin pools and
   ///   volume groups need
-  LvmSettings read(LvmReport report, boolean detailed) throws StorageSystemException {
+  LvmConfValues read(LvmReport report, boolean detailed) throws StorageSystemException {
     var pools = report.thinPools().toList();
     boolean monitored = pools.stream().anyMatch(LogicalVolumeRow::monitored);
     boolean owned = report.groups().stream().anyMatch(group -> !group.group().systemId().isEmpty());
@@ -49,7 +49,7 @@ public record LvmSettingsReader(CommandCache cache) {
     for (var profile : profiles(report)) {
       byProfile.put(profile, ofProfile(profile));
     }
-    return new LvmSettings(
+    return new LvmConfValues(
         extension(settings, "thin_pool"),
         extension(settings, "snapshot"),
         !settings.getOrDefault("monitoring", "1").equals("0"),

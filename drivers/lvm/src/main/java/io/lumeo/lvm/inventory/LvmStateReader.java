@@ -31,15 +31,15 @@ public final class LvmStateReader {
   private final HostCommandRunner host;
   private final InstantSource clock;
 
-  private final CommandCache cache;
+  private final CommandResultCache cache;
   private final LvmSettingsReader settings;
   private final VolumeContentReader contents;
 
   public LvmStateReader(CommandRunner commands, InstantSource clock) {
-    this(new CommandCache(new HostCommandRunner(commands), clock), clock);
+    this(new CommandResultCache(new HostCommandRunner(commands), clock), clock);
   }
 
-  private LvmStateReader(CommandCache cache, InstantSource clock) {
+  private LvmStateReader(CommandResultCache cache, InstantSource clock) {
     this.host = cache.host();
     this.clock = clock;
 
@@ -70,7 +70,7 @@ public final class LvmStateReader {
   }
 
   private LvmHostState read(boolean detailed) throws StorageSystemException {
-    var others = new ArrayList<>(List.of(KernelStatusReader.COMMAND, MountTable.COMMAND));
+    var others = new ArrayList<>(List.of(DmStatusReader.COMMAND, MountTable.COMMAND));
     if (detailed) {
       others.add(LvmSettingsReader.MONITOR);
     }
@@ -170,7 +170,7 @@ public final class LvmStateReader {
   /// @throws StorageSystemException if `dmsetup` fails
   public List<UsageSample> usage(LvmHostState known) throws StorageSystemException {
     var statuses =
-        new KernelStatusReader(host.prefetch(List.of(KernelStatusReader.COMMAND)))
+        new DmStatusReader(host.prefetch(List.of(DmStatusReader.COMMAND)))
             .read(known.report());
     return known
         .report()
@@ -251,7 +251,7 @@ public final class LvmStateReader {
       return Map.of();
     }
     try {
-      return new KernelStatusReader(host).read(report);
+      return new DmStatusReader(host).read(report);
     } catch (StorageSystemException.CommandFailed e) {
       warnings.add(e.getMessage());
       return Map.of();

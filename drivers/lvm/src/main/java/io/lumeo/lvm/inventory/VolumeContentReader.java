@@ -96,15 +96,15 @@ public record VolumeContentReader(HostCommandRunner host) {
             .toList();
     var probes =
         detail.thorough()
-            ? BlockProbe.probeAll(host, probed, warnings)
-            : BlockProbe.probeAllFast(host, probed, warnings);
+            ? BlkidResult.probeAll(host, probed, warnings)
+            : BlkidResult.probeAllFast(host, probed, warnings);
     var seen = new HashMap<String, ProbedDevice>();
     devices.forEach((device, mounts) -> {
       var probe = probes.get(device);
       if (probe != null || !mounts.isEmpty()) {
         seen.put(
             device,
-            new ProbedDevice(device, probe == null ? BlockProbe.EMPTY : probe, mounts, null));
+            new ProbedDevice(device, probe == null ? BlkidResult.EMPTY : probe, mounts, null));
       }
     });
     return seen;
@@ -164,7 +164,7 @@ public record VolumeContentReader(HostCommandRunner host) {
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
-    var probe = BlockProbe.probe(host, device);
+    var probe = BlkidResult.probe(host, device);
     var seen = new ProbedDevice(device, probe, MountTable.read(host).of("", List.of(device)), null);
     return seen.content(Map.of());
   }
@@ -188,7 +188,7 @@ public record VolumeContentReader(HostCommandRunner host) {
   ///
   /// @param unlocked the dm-crypt mapping, for an encrypted volume
   private record ProbedDevice(
-      String device, BlockProbe probe, List<MountEntry> mounts, @Nullable CryptMapping unlocked) {
+      String device, BlkidResult probe, List<MountEntry> mounts, @Nullable CryptMapping unlocked) {
 
     List<SizeQuery> queries() {
       // For a mounted file system, what blkid reads from disk may be stale.

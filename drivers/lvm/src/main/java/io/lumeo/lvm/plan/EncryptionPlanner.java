@@ -42,20 +42,20 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
 
   /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
   /// are never encrypted: that would destroy their data.
-  void encrypt(String name, StepCondition.CreatedVolumeKind kind, String keyFile) {
+  void encrypt(String name, PlanStepCondition.CreatedVolumeKind kind, String keyFile) {
     var full = context.qualify(name);
     var format = new ArrayList<>(List.of(TOOL, "luksFormat", "--type", "luks2", "--batch-mode"));
     format.addAll(List.of("--key-file", keyFile, context.device(name)));
     var encryption =
-        LvmStep.of(
+        LvmPlanStep.of(
                 "encrypt %s".formatted(full),
                 format,
-                new StepCondition.Encrypted(context.groupUuid(), name))
+                new PlanStepCondition.Encrypted(context.groupUuid(), name))
             .withPreconditions(
                 context.createdCondition(name, kind),
-                new StepCondition.Blank(context.groupUuid(), name))
+                new PlanStepCondition.Blank(context.groupUuid(), name))
             .asHarmless();
-    boolean isThin = kind == StepCondition.CreatedVolumeKind.THIN;
+    boolean isThin = kind == PlanStepCondition.CreatedVolumeKind.THIN;
     builder
         .step(encryption)
         .step(unlockStep(name, isThin, keyFile))
@@ -75,12 +75,12 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
 
   /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
   /// elsewhere they would only reveal the empty blocks to a thief.
-  private LvmStep unlockStep(String name, boolean isThin, String keyFile) {
+  private LvmPlanStep unlockStep(String name, boolean isThin, String keyFile) {
     var device = CryptMapping.nameFor(context.groupName(), name);
-    return LvmStep.of(
+    return LvmPlanStep.of(
             "unlock %s".formatted(context.qualify(name)),
             openCommand(context.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
-            new StepCondition.Unlocked(context.groupUuid(), name, true))
+            new PlanStepCondition.Unlocked(context.groupUuid(), name, true))
         .withUndo(closeCommand(device));
   }
 
@@ -101,7 +101,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     return List.of(TOOL, "close", name);
   }
 
-  ExecutablePlan<LvmStep> unlock(Unlock change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> unlock(Unlock change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var content = requireEncrypted(volume);
     var known = VolumeTags.keyFileIn(volume.tags());
@@ -119,14 +119,14 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
     } else {
       var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
       test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
-      builder.step(LvmStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
+      builder.step(LvmPlanStep.harmless("verify the key of %s".formatted(volume.fullName()), test));
     }
     return known.equals(Optional.of(keyFile))
         ? builder.build()
         : recordKeyFile(volume, keyFile, known);
   }
 
-  private ExecutablePlan<LvmStep> recordKeyFile(
+  private ExecutablePlan<LvmPlanStep> recordKeyFile(
       LogicalVolumeRow volume, String keyFile, Optional<String> known) {
     var add = new TreeSet<>(List.of(VolumeTags.keyFile(keyFile)));
     var remove = new TreeSet<>(known.map(VolumeTags::keyFile).stream().toList());
@@ -181,7 +181,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
         && VolumeTags.originIn(volume.tags()).filter(origin::equals).isPresent();
   }
 
-  ExecutablePlan<LvmStep> lock(Lock change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> lock(Lock change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var content = requireEncrypted(volume);
     var unlocked = content.unlocked();
@@ -196,10 +196,10 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
                   volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
     }
     var step =
-        LvmStep.of(
+        LvmPlanStep.of(
             "lock %s".formatted(volume.fullName()),
             closeCommand(unlocked.name()),
-            new StepCondition.Unlocked(context.groupUuid(), volume.name(), false));
+            new PlanStepCondition.Unlocked(context.groupUuid(), volume.name(), false));
     var keyFile = VolumeTags.keyFileIn(volume.tags());
     return builder
         .step(
@@ -232,7 +232,7 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
   /// The step that resizes the dm-crypt mapping to fill its volume.
   ///
   /// @throws Refused if that needs a key and none is known
-  static LvmStep resizeStep(LogicalVolumeRow volume, CryptMapping unlocked) throws Refused {
+  static LvmPlanStep resizeStep(LogicalVolumeRow volume, CryptMapping unlocked) throws Refused {
     var arguments = new ArrayList<>(List.of(TOOL, "resize"));
     var keyFile = VolumeTags.keyFileIn(volume.tags());
     if (keyFile.isPresent()) {
@@ -245,10 +245,10 @@ public record EncryptionPlanner(LvmPlanContext context, LvmPlanBuilder builder) 
               .withInstruction("specify the key file: {command}"));
     }
     arguments.add(unlocked.name());
-    return LvmStep.on(
+    return LvmPlanStep.on(
         volume,
         "resize %s to fill %s".formatted(unlocked.path(), volume.fullName()),
         arguments,
-        new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()));
+        new PlanStepCondition.MappingFillsVolume(volume.uuid(), volume.fullName()));
   }
 }

@@ -21,7 +21,7 @@ public final class InspectionClonePlanner {
   /// Plans a temporary clone of a thin snapshot.
   ///
   /// @throws StorageSystemException if the pool cannot accept another volume
-  public static ExecutablePlan<LvmStep> planClone(
+  public static ExecutablePlan<LvmPlanStep> planClone(
       String system, LvmPlanContext context, LogicalVolumeRow snapshot)
       throws StorageSystemException {
     var name = cloneName(context.id());

@@ -2,8 +2,8 @@ package io.lumeo.lvm.plan;
 
 import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.execution.MetadataBackupName;
+import io.lumeo.lvm.LvmCommandBuilder;
+import io.lumeo.lvm.execution.LvmMetadataBackupName;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
@@ -13,7 +13,7 @@ import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.ExecutablePlan;
 import io.lumeo.storage.plan.PlanBuilder;
-import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.storage.plan.VolumeNameAndTagUpdate;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a plan of LVM steps for one volume group.
-public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
+public final class LvmPlanBuilder extends PlanBuilder<LvmPlanStep, LvmPlanBuilder> {
   private final String system;
   private final LvmPlanContext context;
   private final Change change;
@@ -93,7 +93,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
   /// Renaming and tagging are two commands. They are ordered so that a volume with a trash name
   /// always has the tag with its former name.
   @Override
-  protected void update(VolumeUpdate update) throws StorageSystemException {
+  protected void update(VolumeNameAndTagUpdate update) throws StorageSystemException {
     var volume = context.volume(update.uuid());
     var name = update.storedName();
     LvmChangeValidator.requireVisible(volume);
@@ -119,7 +119,7 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
     }
   }
 
-  private void moveToTrash(LogicalVolumeRow volume, VolumeUpdate update) {
+  private void moveToTrash(LogicalVolumeRow volume, VolumeNameAndTagUpdate update) {
     var added = update.addedTags();
     if (volume.readOnly()) {
       added.add(VolumeTags.TRASH_READ_ONLY);
@@ -164,14 +164,14 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
     return addVolume(volume.uuid());
   }
 
-  LvmPlanBuilder step(LvmStep step) {
+  LvmPlanBuilder step(LvmPlanStep step) {
     step.preconditions().forEach(condition -> require("%s", condition.description()));
     return addStep(step, step.toPlanStep());
   }
 
   /// Adds an `lvcreate` step that runs while the file systems of
   /// [io.lumeo.lvm.inventory.LayeredMountFinder] are frozen.
-  LvmPlanBuilder frozenStep(LvmStep creation) {
+  LvmPlanBuilder frozenStep(LvmPlanStep creation) {
     var mounts = context.inputs().layeredMounts();
     var arguments = new ArrayList<>(creation.arguments());
     // LVM would block while it writes its own backup to a frozen /etc/lvm.
@@ -184,33 +184,33 @@ public final class LvmPlanBuilder extends PlanBuilder<LvmStep, LvmPlanBuilder> {
     step(creation.withArguments(FileSystemFreeze.wrap(mounts, arguments)));
     return defersBackup
         ? step(
-            LvmStep.harmless(
+            LvmPlanStep.harmless(
                 "update LVM's backup of " + context.groupName(),
-                LvmCommand.of("vgcfgbackup", context.groupName())))
+                LvmCommandBuilder.of("vgcfgbackup", context.groupName())))
         : this;
   }
 
   /// Adds steps that back up the group's metadata to Lumeo's backup directory, under a
-  /// [MetadataBackupName].
+  /// [LvmMetadataBackupName].
   LvmPlanBuilder backUp() {
     var directory = context.rules().backupDirectory().toString();
     var file = directory + "/" + backupName().fileName();
-    return step(LvmStep.harmless(
+    return step(LvmPlanStep.harmless(
             "create the backup directory", List.of("mkdir", "-p", "-m", "700", directory)))
-        .step(LvmStep.backUp(context.groupName(), file));
+        .step(LvmPlanStep.backUp(context.groupName(), file));
   }
 
-  MetadataBackupName backupName() {
-    return new MetadataBackupName(
+  LvmMetadataBackupName backupName() {
+    return new LvmMetadataBackupName(
         context.groupName(), context.group().group().sequence(), change.kind(), context.id());
   }
 
   /// Returns an empty plan, for a state that already matches the request.
-  ExecutablePlan<LvmStep> noChange(String reason) {
+  ExecutablePlan<LvmPlanStep> noChange(String reason) {
     return new LvmPlanBuilder(system, context, change).note("%s", reason).build();
   }
 
-  public ExecutablePlan<LvmStep> build() {
+  public ExecutablePlan<LvmPlanStep> build() {
     return build(system, change, context.groupUuid(), context.group().group().sequence());
   }
 }

@@ -17,7 +17,7 @@ import java.util.OptionalLong;
 
 /// The context of one plan: its volume group, the host's state and the driver's rules.
 public record LvmPlanContext(
-    LvmHostState host, PlanInputs inputs, LvmDriverConfig rules, PlanId id, VolumeGroup group) {
+    LvmHostState host, LvmPlanInputs inputs, LvmDriverConfig rules, PlanId id, VolumeGroup group) {
   public String groupUuid() {
     return group.group().uuid();
   }
@@ -63,8 +63,8 @@ public record LvmPlanContext(
   }
 
   /// The condition that this plan has created a volume.
-  StepCondition createdCondition(String name, StepCondition.CreatedVolumeKind kind) {
-    return new StepCondition.Created(groupUuid(), name, id.text(), kind);
+  PlanStepCondition createdCondition(String name, PlanStepCondition.CreatedVolumeKind kind) {
+    return new PlanStepCondition.Created(groupUuid(), name, id.text(), kind);
   }
 
   /// Qualifies a name with the volume group: `vg/name`.

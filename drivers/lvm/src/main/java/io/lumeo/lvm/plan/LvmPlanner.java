@@ -18,14 +18,14 @@ import java.util.Set;
 ///
 /// It delegates to [LvmSnapshotPlanner], [SnapshotCopyPlanner], [RollbackPlanner],
 /// [LvmVolumePlanner], [EncryptionPlanner], [VolumeGrowthPlanner], [ThinPoolPlanner],
-/// [VolumeGroupPlanner], [MaintenancePlanner], [TrashPlanner].
+/// [VolumeGroupPlanner], [LvmMaintenancePlanner], [TrashPlanner].
 public record LvmPlanner(String system, LvmDriverConfig rules) {
   /// Plans a change.
   ///
   /// @throws StorageSystemException if the change is unsafe or unsupported, its target does not
   ///   exist, or space is insufficient
-  public ExecutablePlan<LvmStep> plan(
-      LvmHostState host, PlanInputs inputs, Change change, PlanId id)
+  public ExecutablePlan<LvmPlanStep> plan(
+      LvmHostState host, LvmPlanInputs inputs, Change change, PlanId id)
       throws StorageSystemException {
     var context = context(host, inputs, change.subject(), id);
     var builder = new LvmPlanBuilder(system, context, change);
@@ -73,7 +73,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
       case Change.SetAutoExtend c -> pools.setAutoExtend(c);
       case Change.AddDevices c -> groups.addDevices(c);
       case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
-      case Change.Maintain c -> new MaintenancePlanner(context, builder).plan(c);
+      case Change.Maintain c -> new LvmMaintenancePlanner(context, builder).plan(c);
       case Change.Trash c -> trash.trash(c).build();
       case Change.RestoreFromTrash c -> trash.restore(c).build();
       case Change.Purge c -> trash.purge(c).build();
@@ -98,7 +98,7 @@ public record LvmPlanner(String system, LvmDriverConfig rules) {
   /// Returns the context of the volume group that is or contains the object with this uuid.
   ///
   /// @throws StorageSystemException if there is none, or it may not be changed
-  public LvmPlanContext context(LvmHostState host, PlanInputs inputs, String uuid, PlanId id)
+  public LvmPlanContext context(LvmHostState host, LvmPlanInputs inputs, String uuid, PlanId id)
       throws StorageSystemException {
     var group = group(host, uuid).orElseThrow(() -> LvmPlanContext.volumeNotFound(uuid));
     LvmChangeValidator.checkGroupName(group.group().name());

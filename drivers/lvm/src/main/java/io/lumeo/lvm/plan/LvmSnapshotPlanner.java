@@ -26,7 +26,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// Beyond this number, classic snapshots noticeably slow down writes to their origin.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
-  ExecutablePlan<LvmStep> create(CreateSnapshot change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateSnapshot change) throws StorageSystemException {
     var origin = requireOrigin(change.volume());
     var naming = builder.newSnapshot(origin.uuid(), change.name(), change.tags());
     if (change.store() != null) {
@@ -66,7 +66,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The step that creates a thin snapshot. `sourceName` is the source's name when the step runs.
-  static LvmStep thinSnapshotStep(
+  static LvmPlanStep thinSnapshotStep(
       LvmPlanContext context,
       String sourceName,
       NameAndTags naming,
@@ -83,7 +83,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.add(context.qualify(sourceName));
     var title = "take the thin snapshot %s".formatted(context.qualify(name));
     return LvmVolumePlanner.createStep(
-        context, title, name, StepCondition.CreatedVolumeKind.THIN, arguments);
+        context, title, name, PlanStepCondition.CreatedVolumeKind.THIN, arguments);
   }
 
   /// The `lvcreate` options for a volume that shares another's file system UUID and label: if
@@ -94,7 +94,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return active ? List.of("-ky", "-K") : List.of("-ky");
   }
 
-  private ExecutablePlan<LvmStep> planClassic(
+  private ExecutablePlan<LvmPlanStep> planClassic(
       CreateSnapshot change, NameAndTags naming, LogicalVolumeRow origin, StoreSize size)
       throws StorageSystemException {
     LvmChangeValidator.rejectStoreForThin(origin);
@@ -146,7 +146,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The step that creates a classic snapshot.
-  static LvmStep classicSnapshotStep(
+  static LvmPlanStep classicSnapshotStep(
       LvmPlanContext context,
       LogicalVolumeRow origin,
       NameAndTags naming,
@@ -163,7 +163,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.add(origin.fullName());
     var title = "take the classic snapshot %s".formatted(context.qualify(name));
     return LvmVolumePlanner.createStep(
-        context, title, name, StepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT, arguments);
+        context, title, name, PlanStepCondition.CreatedVolumeKind.CLASSIC_SNAPSHOT, arguments);
   }
 
   /// The options that add these tags. A snapshot of an encrypted volume inherits its key tag.
@@ -178,7 +178,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return all.stream().flatMap(tag -> Stream.of("--addtag", tag)).toList();
   }
 
-  ExecutablePlan<LvmStep> createClone(CreateClone change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> createClone(CreateClone change) throws StorageSystemException {
     var source = requireOrigin(change.source());
     var naming = builder.newClone(change);
     if (!source.isThin()) {
@@ -194,7 +194,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmStep> extendStore(ExtendSnapshotStore change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendStore(ExtendSnapshotStore change) throws StorageSystemException {
     var snapshot = context.volume(change.snapshot());
     LvmChangeValidator.requireVisible(snapshot);
     if (!snapshot.isClassicSnapshot()) {

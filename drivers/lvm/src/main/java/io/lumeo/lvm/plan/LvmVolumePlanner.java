@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -17,7 +17,7 @@ import java.util.TreeSet;
 
 /// Plans that create and activate volumes, and the steps that other plans share.
 record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmStep> create(CreateVolume change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateVolume change) throws StorageSystemException {
     var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
       throw new Refused("the volume size must be positive");
@@ -36,7 +36,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         : createThin(change, extents, tags);
   }
 
-  private ExecutablePlan<LvmStep> createThick(CreateVolume change, long extents, Set<String> tags)
+  private ExecutablePlan<LvmPlanStep> createThick(CreateVolume change, long extents, Set<String> tags)
       throws StorageSystemException {
     context.checkFreeSpace(extents, List.of());
     // -y wipes stale signatures in the allocated space without prompting.
@@ -44,13 +44,13 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, tags));
     arguments.add(context.groupName());
-    return addCreationSteps(change, StepCondition.CreatedVolumeKind.THICK, arguments)
+    return addCreationSteps(change, PlanStepCondition.CreatedVolumeKind.THICK, arguments)
         .expect("a volume %s of %s", context.qualify(change.name()), context.formatSize(extents))
         .expect("%s: %d extents taken", context.groupName(), extents)
         .build();
   }
 
-  private ExecutablePlan<LvmStep> createThin(CreateVolume change, long extents, Set<String> tags)
+  private ExecutablePlan<LvmPlanStep> createThin(CreateVolume change, long extents, Set<String> tags)
       throws StorageSystemException {
     var pool = context.volume(change.pool());
     LvmChangeValidator.requireThinPool(pool);
@@ -60,7 +60,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, tags));
     arguments.add(pool.fullName());
-    return addCreationSteps(change, StepCondition.CreatedVolumeKind.THIN, arguments)
+    return addCreationSteps(change, PlanStepCondition.CreatedVolumeKind.THIN, arguments)
         .expect(
             "a thin volume %s of %s in %s",
             context.qualify(change.name()), context.formatSize(extents), pool.fullName())
@@ -69,7 +69,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private LvmPlanBuilder addCreationSteps(
-      CreateVolume change, StepCondition.CreatedVolumeKind kind, List<String> arguments) {
+      CreateVolume change, PlanStepCondition.CreatedVolumeKind kind, List<String> arguments) {
     builder.step(createStep(context, change.name(), kind, arguments));
     if (change.keyFile() != null) {
       new EncryptionPlanner(context, builder).encrypt(change.name(), kind, change.keyFile());
@@ -78,28 +78,28 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The `lvcreate` step of any new volume, snapshot or pool.
-  static LvmStep createStep(
+  static LvmPlanStep createStep(
       LvmPlanContext context,
       String title,
       String name,
-      StepCondition.CreatedVolumeKind kind,
+      PlanStepCondition.CreatedVolumeKind kind,
       List<String> arguments) {
-    return LvmStep.of(
-            title, LvmCommand.of("lvcreate", arguments), context.createdCondition(name, kind))
-        .withPreconditions(new StepCondition.NameFree(context.groupUuid(), name))
-        .withUndo(LvmCommand.of("lvremove", "-y", context.qualify(name)));
+    return LvmPlanStep.of(
+            title, LvmCommandBuilder.of("lvcreate", arguments), context.createdCondition(name, kind))
+        .withPreconditions(new PlanStepCondition.NameFree(context.groupUuid(), name))
+        .withUndo(LvmCommandBuilder.of("lvremove", "-y", context.qualify(name)));
   }
 
-  static LvmStep createStep(
+  static LvmPlanStep createStep(
       LvmPlanContext context,
       String name,
-      StepCondition.CreatedVolumeKind kind,
+      PlanStepCondition.CreatedVolumeKind kind,
       List<String> arguments) {
     return createStep(
         context, "create volume %s".formatted(context.qualify(name)), name, kind, arguments);
   }
 
-  ExecutablePlan<LvmStep> activate(Activate change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> activate(Activate change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     LvmChangeValidator.requireVisible(volume);
     builder.affects(volume);
@@ -118,7 +118,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         : deactivate(volume);
   }
 
-  private ExecutablePlan<LvmStep> completeMerge(LogicalVolumeRow volume)
+  private ExecutablePlan<LvmPlanStep> completeMerge(LogicalVolumeRow volume)
       throws StorageSystemException {
     LvmChangeValidator.requireNotInUse(volume);
     var snapshot =
@@ -143,63 +143,63 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return snapshot.isThin() ? builder.build() : builder.step(awaitMerge(volume, snapshot)).build();
   }
 
-  private static LvmStep thinMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
-    return LvmStep.of(
+  private static LvmPlanStep thinMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
+    return LvmPlanStep.of(
             "complete the merge into %s".formatted(volume.fullName()),
             refresh(volume),
-            new StepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
-        .withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName()))
-        .withTimeout(LvmStep.LONG_TIMEOUT);
+            new PlanStepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
+        .withPreconditions(new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }
 
   private static List<String> refresh(LogicalVolumeRow volume) {
-    return LvmCommand.of("lvchange", "--refresh", volume.fullName());
+    return LvmCommandBuilder.of("lvchange", "--refresh", volume.fullName());
   }
 
   /// Starts merging a classic snapshot. The merge continues after the command exits.
-  private static LvmStep beginMerge(LogicalVolumeRow volume) {
-    return LvmStep.of(
+  private static LvmPlanStep beginMerge(LogicalVolumeRow volume) {
+    return LvmPlanStep.of(
             "begin the merge into %s".formatted(volume.fullName()),
             refresh(volume),
-            new StepCondition.CommandSucceeded())
-        .withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName()))
-        .withTimeout(LvmStep.LONG_TIMEOUT);
+            new PlanStepCondition.CommandSucceeded())
+        .withPreconditions(new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }
 
   /// Runs lvmpolld's merge polling in the foreground. Concurrent pollers are harmless: the first to
   /// see the merge end removes the snapshot.
-  private static LvmStep awaitMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
-    return LvmStep.of(
+  private static LvmPlanStep awaitMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
+    return LvmPlanStep.of(
             "wait until %s is merged".formatted(snapshot.fullName()),
-            LvmCommand.of("lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
-            new StepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
-        .withTimeout(LvmStep.LONG_TIMEOUT);
+            LvmCommandBuilder.of("lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
+            new PlanStepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
+        .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }
 
   /// Without `-K`, LVM reports success but leaves a volume with the skip flag inactive.
-  static LvmStep activateStep(LogicalVolumeRow volume, String name) {
+  static LvmPlanStep activateStep(LogicalVolumeRow volume, String name) {
     var full = volume.group() + "/" + name;
-    return LvmStep.of(
+    return LvmPlanStep.of(
             "activate %s".formatted(full),
-            LvmCommand.of("lvchange", "-ay", "-K", full),
-            new StepCondition.Active(volume.uuid(), full, true))
-        .withPreconditions(new StepCondition.Named(volume.uuid(), name))
-        .withUndo(LvmCommand.of("lvchange", "-an", full));
+            LvmCommandBuilder.of("lvchange", "-ay", "-K", full),
+            new PlanStepCondition.Active(volume.uuid(), full, true))
+        .withPreconditions(new PlanStepCondition.Named(volume.uuid(), name))
+        .withUndo(LvmCommandBuilder.of("lvchange", "-an", full));
   }
 
-  static LvmStep deactivateStep(LogicalVolumeRow volume, String name) {
+  static LvmPlanStep deactivateStep(LogicalVolumeRow volume, String name) {
     var full = volume.group() + "/" + name;
-    return LvmStep.of(
+    return LvmPlanStep.of(
             "deactivate %s".formatted(full),
-            LvmCommand.of("lvchange", "-an", full),
-            new StepCondition.Active(volume.uuid(), full, false))
+            LvmCommandBuilder.of("lvchange", "-an", full),
+            new PlanStepCondition.Active(volume.uuid(), full, false))
         .withPreconditions(
-            new StepCondition.Named(volume.uuid(), name),
-            new StepCondition.NotInUse(volume.uuid(), full))
-        .withUndo(LvmCommand.of("lvchange", "-ay", "-K", full));
+            new PlanStepCondition.Named(volume.uuid(), name),
+            new PlanStepCondition.NotInUse(volume.uuid(), full))
+        .withUndo(LvmCommandBuilder.of("lvchange", "-ay", "-K", full));
   }
 
-  private ExecutablePlan<LvmStep> deactivate(LogicalVolumeRow volume)
+  private ExecutablePlan<LvmPlanStep> deactivate(LogicalVolumeRow volume)
       throws StorageSystemException {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
@@ -215,27 +215,27 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder.step(deactivateStep(volume, volume.name())).build();
   }
 
-  static LvmStep renameStep(LvmPlanContext context, LogicalVolumeRow volume, String newName) {
-    return LvmStep.of(
+  static LvmPlanStep renameStep(LvmPlanContext context, LogicalVolumeRow volume, String newName) {
+    return LvmPlanStep.of(
             "rename %s to %s".formatted(volume.fullName(), newName),
-            LvmCommand.of("lvrename", context.groupName(), volume.name(), newName),
-            new StepCondition.Named(volume.uuid(), newName))
+            LvmCommandBuilder.of("lvrename", context.groupName(), volume.name(), newName),
+            new PlanStepCondition.Named(volume.uuid(), newName))
         .withPreconditions(
-            new StepCondition.Named(volume.uuid(), volume.name()),
-            new StepCondition.NameFree(context.groupUuid(), newName))
-        .withUndo(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
+            new PlanStepCondition.Named(volume.uuid(), volume.name()),
+            new PlanStepCondition.NameFree(context.groupUuid(), newName))
+        .withUndo(LvmCommandBuilder.of("lvrename", context.groupName(), newName, volume.name()));
   }
 
   /// The step that changes tags. `name` is the volume's name when the step runs.
-  static LvmStep tagStep(
+  static LvmPlanStep tagStep(
       LogicalVolumeRow volume, String name, SortedSet<String> add, SortedSet<String> remove) {
     var full = volume.group() + "/" + name;
-    return LvmStep.of(
+    return LvmPlanStep.of(
             "change the tags of %s".formatted(full),
-            LvmCommand.of("lvchange", tagOptions(add, remove, full)),
-            new StepCondition.Tagged(volume.uuid(), full, add, remove))
-        .withPreconditions(new StepCondition.Named(volume.uuid(), name))
-        .withUndo(LvmCommand.of("lvchange", tagOptions(remove, add, full)));
+            LvmCommandBuilder.of("lvchange", tagOptions(add, remove, full)),
+            new PlanStepCondition.Tagged(volume.uuid(), full, add, remove))
+        .withPreconditions(new PlanStepCondition.Named(volume.uuid(), name))
+        .withUndo(LvmCommandBuilder.of("lvchange", tagOptions(remove, add, full)));
   }
 
   static List<String> tagOptions(
@@ -247,15 +247,15 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return arguments;
   }
 
-  static LvmStep removeStep(LogicalVolumeRow volume) {
-    return LvmStep.of(
+  static LvmPlanStep removeStep(LogicalVolumeRow volume) {
+    return LvmPlanStep.of(
             "permanently remove %s".formatted(volume.fullName()),
-            LvmCommand.of("lvremove", "-y", volume.fullName()),
-            new StepCondition.Absent(volume.uuid(), volume.fullName()))
+            LvmCommandBuilder.of("lvremove", "-y", volume.fullName()),
+            new PlanStepCondition.Absent(volume.uuid(), volume.fullName()))
         .withPreconditions(
-            new StepCondition.Named(volume.uuid(), volume.name()),
-            new StepCondition.TaggedOnly(
+            new PlanStepCondition.Named(volume.uuid(), volume.name()),
+            new PlanStepCondition.TaggedOnly(
                 volume.uuid(), volume.fullName(), new TreeSet<>(volume.tags())),
-            new StepCondition.NotInUse(volume.uuid(), volume.fullName()));
+            new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName()));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
@@ -24,7 +24,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
   private static final String REPLACEMENT_NAME = "lumeo-rollback-";
 
-  ExecutablePlan<LvmStep> rollBack(RollBack change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> rollBack(RollBack change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     var snapshot = context.volume(change.snapshot());
     LvmChangeValidator.requireVisible(volume);
@@ -136,12 +136,12 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.checkPoolAcceptsSnapshot(context, snapshot);
     builder
         .step(
-            LvmStep.on(
+            LvmPlanStep.on(
                     snapshot,
                     "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
-                    LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
-                    new StepCondition.Named(snapshot.uuid(), merging))
-                .withUndo(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
+                    LvmCommandBuilder.of("lvrename", context.groupName(), snapshot.name(), merging),
+                    new PlanStepCondition.Named(snapshot.uuid(), merging))
+                .withUndo(LvmCommandBuilder.of("lvrename", context.groupName(), merging, snapshot.name())))
         .step(replacementStep(snapshot, merging, snapshot.name(), snapshot.active()))
         .expect("%s is kept as an identical new snapshot", snapshot.fullName());
     return merging;
@@ -149,15 +149,15 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   private void merge(LogicalVolumeRow volume, LogicalVolumeRow snapshot, String merging) {
     builder.step(
-        LvmStep.of(
+        LvmPlanStep.of(
                 "merge %s into %s".formatted(context.qualify(merging), volume.fullName()),
-                LvmCommand.of("lvconvert", "--merge", "-i", "1", context.qualify(merging)),
-                new StepCondition.Merging(context.groupUuid(), merging))
+                LvmCommandBuilder.of("lvconvert", "--merge", "-i", "1", context.qualify(merging)),
+                new PlanStepCondition.Merging(context.groupUuid(), merging))
             .withPreconditions(
-                new StepCondition.Named(snapshot.uuid(), merging),
-                new StepCondition.NotInUse(snapshot.uuid(), context.qualify(merging)),
-                new StepCondition.Restorable(snapshot.uuid(), context.qualify(merging)))
-            .withTimeout(LvmStep.LONG_TIMEOUT));
+                new PlanStepCondition.Named(snapshot.uuid(), merging),
+                new PlanStepCondition.NotInUse(snapshot.uuid(), context.qualify(merging)),
+                new PlanStepCondition.Restorable(snapshot.uuid(), context.qualify(merging)))
+            .withTimeout(LvmPlanStep.LONG_TIMEOUT));
     if (volume.open().isYes()) {
       builder.note(
           "%s is in use, so the rollback is deferred: %s",
@@ -175,27 +175,27 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireNotInUse(volume);
     LvmChangeValidator.checkPoolAcceptsSnapshot(context, snapshot);
     builder.reserveName(temporary);
-    var named = new StepCondition.Named(volume.uuid(), volume.name());
-    var replaced = new StepCondition.Named(volume.uuid(), temporary);
+    var named = new PlanStepCondition.Named(volume.uuid(), volume.name());
+    var replaced = new PlanStepCondition.Named(volume.uuid(), temporary);
     builder
         .step(
             replacementStep(volume, snapshot.name(), temporary, false)
-                .withPreconditions(new StepCondition.Named(snapshot.uuid(), snapshot.name())))
+                .withPreconditions(new PlanStepCondition.Named(snapshot.uuid(), snapshot.name())))
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "discard the current content of %s".formatted(name),
-                    LvmCommand.of("lvremove", "-y", name),
-                    new StepCondition.Removed(volume.lvmUuid(), name))
+                    LvmCommandBuilder.of("lvremove", "-y", name),
+                    new PlanStepCondition.Removed(volume.lvmUuid(), name))
                 .withPreconditions(
                     named,
-                    context.createdCondition(temporary, StepCondition.CreatedVolumeKind.THIN),
-                    new StepCondition.NotInUse(volume.uuid(), name),
-                    new StepCondition.Restorable(snapshot.uuid(), snapshot.fullName()))
-                .withTimeout(LvmStep.LONG_TIMEOUT))
+                    context.createdCondition(temporary, PlanStepCondition.CreatedVolumeKind.THIN),
+                    new PlanStepCondition.NotInUse(volume.uuid(), name),
+                    new PlanStepCondition.Restorable(snapshot.uuid(), snapshot.fullName()))
+                .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "rename %s to %s".formatted(context.qualify(temporary), volume.name()),
-                    LvmCommand.of("lvrename", context.groupName(), temporary, volume.name()),
+                    LvmCommandBuilder.of("lvrename", context.groupName(), temporary, volume.name()),
                     named)
                 .withPreconditions(replaced))
         .note(
@@ -203,11 +203,11 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             name);
     if (!volume.skipsActivation()) {
       builder.step(
-          LvmStep.on(
+          LvmPlanStep.on(
               volume,
               "clear the activation skip flag of " + name,
-              LvmCommand.of("lvchange", "-kn", name),
-              new StepCondition.CommandSucceeded()));
+              LvmCommandBuilder.of("lvchange", "-kn", name),
+              new PlanStepCondition.CommandSucceeded()));
     }
     if (volume.active()) {
       builder.step(LvmVolumePlanner.activateStep(volume, volume.name()));
@@ -215,7 +215,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
-  private LvmStep replacementStep(
+  private LvmPlanStep replacementStep(
       LogicalVolumeRow predecessor, String source, String name, boolean active) {
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(LvmSnapshotPlanner.activationSkipOptions(active));
@@ -230,7 +230,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         context,
         "take the thin snapshot %s".formatted(context.qualify(name)),
         name,
-        StepCondition.CreatedVolumeKind.THIN,
+        PlanStepCondition.CreatedVolumeKind.THIN,
         arguments);
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
 import io.lumeo.storage.StorageSystemException;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
 record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmStep> begin(BeginCopy change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> begin(BeginCopy change) throws StorageSystemException {
     var pool = context.volume(change.pool());
     LvmChangeValidator.requireThinPool(pool);
     LvmChangeValidator.checkPoolAcceptsVolume(context, pool);
@@ -40,7 +40,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private ExecutablePlan<LvmStep> beginFull(
+  private ExecutablePlan<LvmPlanStep> beginFull(
       BeginCopy change, NameAndTags copy, LogicalVolumeRow pool) {
     long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", copy.storedName()));
@@ -50,14 +50,14 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .step(
             LvmVolumePlanner.createStep(
-                context, copy.storedName(), StepCondition.CreatedVolumeKind.THIN, arguments))
+                context, copy.storedName(), PlanStepCondition.CreatedVolumeKind.THIN, arguments))
         .expect(
             "an empty thin volume %s of %s",
             context.qualify(copy.storedName()), HumanFormat.bytes(bytes))
         .build();
   }
 
-  private ExecutablePlan<LvmStep> beginIncremental(BeginCopy change, NameAndTags copy, String uuid)
+  private ExecutablePlan<LvmPlanStep> beginIncremental(BeginCopy change, NameAndTags copy, String uuid)
       throws StorageSystemException {
     var base = context.volume(uuid);
     LvmChangeValidator.requireVisible(base);
@@ -76,7 +76,7 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  ExecutablePlan<LvmStep> seal(String uuid, boolean complete) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> seal(String uuid, boolean complete) throws StorageSystemException {
     var volume = context.volume(uuid);
     var name = volume.fullName();
     LvmChangeValidator.requireVisible(volume);
@@ -92,12 +92,12 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (!volume.readOnly()) {
       builder.step(
-          LvmStep.on(
+          LvmPlanStep.on(
                   volume,
                   "set %s read-only".formatted(name),
-                  LvmCommand.of("lvchange", "--permission", "r", name),
-                  new StepCondition.ReadOnly(volume.uuid(), name))
-              .withUndo(LvmCommand.of("lvchange", "--permission", "rw", name)));
+                  LvmCommandBuilder.of("lvchange", "--permission", "r", name),
+                  new PlanStepCondition.ReadOnly(volume.uuid(), name))
+              .withUndo(LvmCommandBuilder.of("lvchange", "--permission", "rw", name)));
     }
     if (complete) {
       var arriving = new TreeSet<>(volume.tags());

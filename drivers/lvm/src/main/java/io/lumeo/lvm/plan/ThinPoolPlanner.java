@@ -1,9 +1,9 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.VolumeUsageCalculator;
-import io.lumeo.lvm.plan.StepCondition.CreatedVolumeKind;
+import io.lumeo.lvm.plan.PlanStepCondition.CreatedVolumeKind;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.Pool.AutoExtendRule;
 import io.lumeo.storage.StorageSystemException;
@@ -43,7 +43,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   /// A text dump is several times larger than the metadata.
   private static final long MAX_DUMP_BYTES = 256L << 20;
 
-  ExecutablePlan<LvmStep> create(CreateThinPool change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> create(CreateThinPool change) throws StorageSystemException {
     builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
@@ -142,22 +142,22 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     tags.add(pool);
     builder
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "convert the volumes to thin pool %s".formatted(pool),
-                    LvmCommand.of("lvconvert", arguments),
-                    new StepCondition.IsPool(context.groupUuid(), change.name()))
+                    LvmCommandBuilder.of("lvconvert", arguments),
+                    new PlanStepCondition.IsPool(context.groupUuid(), change.name()))
                 .withPreconditions(
                     context.createdCondition(change.name(), CreatedVolumeKind.THICK),
                     context.createdCondition(metadataName, CreatedVolumeKind.THICK))
-                .withUndo(LvmCommand.of("lvremove", "-y", pool)))
+                .withUndo(LvmCommandBuilder.of("lvremove", "-y", pool)))
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                 "tag %s".formatted(pool),
-                LvmCommand.of("lvchange", tags),
+                LvmCommandBuilder.of("lvchange", tags),
                 context.createdCondition(change.name(), CreatedVolumeKind.POOL)));
   }
 
-  private LvmStep part(CreateThinPool change, String name, long extents, List<String> devices)
+  private LvmPlanStep part(CreateThinPool change, String name, long extents, List<String> devices)
       throws StorageSystemException {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
     arguments.addAll(LvmSnapshotPlanner.addTagOptions(context, builder.newTags(change.tags())));
@@ -166,7 +166,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return LvmVolumePlanner.createStep(context, name, CreatedVolumeKind.THICK, arguments);
   }
 
-  ExecutablePlan<LvmStep> extendData(ExtendPoolData change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendData(ExtendPoolData change) throws StorageSystemException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireHealthyPool(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
@@ -177,7 +177,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (wanted == now) {
       return builder.noChange("the data of %s already has this size".formatted(pool.fullName()));
     }
-    var demand = ExtentRequirement.of(part(pool, "data_lv", "_tdata"), wanted - now);
+    var demand = LvmExtentRequirement.of(part(pool, "data_lv", "_tdata"), wanted - now);
     demand.checkFreeSpace(context);
     long extents = now + demand.extents();
     long implied = impliedMetadataExtents(pool, extents);
@@ -212,7 +212,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (wanted <= now) {
       return 0;
     }
-    var demand = ExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
+    var demand = LvmExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     return demand.physicalExtents() + Math.max(0, now + demand.extents() - context.spareExtents());
   }
 
@@ -241,7 +241,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .orElse(new LogicalVolumeRow(pool.row(), List.of()));
   }
 
-  ExecutablePlan<LvmStep> extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireExtendableMetadata(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
@@ -254,7 +254,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       return builder.noChange(
           "the metadata of %s already has this size".formatted(pool.fullName()));
     }
-    var demand = ExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
+    var demand = LvmExtentRequirement.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     long extents = now + demand.extents();
     long spare = Math.max(0, extents - context.spareExtents());
     demand.checkFreeSpaceWithReserve(context, spare);
@@ -262,12 +262,12 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .backUp()
         .step(
-            LvmStep.on(
+            LvmPlanStep.on(
                 pool,
                 "extend the metadata of %s to %s"
                     .formatted(pool.fullName(), context.formatSize(extents)),
-                LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
-                new StepCondition.MetadataSizeAtLeast(pool.uuid(), pool.fullName(), size)))
+                LvmCommandBuilder.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
+                new PlanStepCondition.MetadataSizeAtLeast(pool.uuid(), pool.fullName(), size)))
         .expect(
             "%s: metadata %s → %s",
             pool.fullName(), HumanFormat.bytes(pool.metadataBytes()), context.formatSize(extents))
@@ -278,7 +278,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmStep> repair(RepairPoolMetadata change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> repair(RepairPoolMetadata change) throws StorageSystemException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireInactivePool(context, pool);
     LvmChangeValidator.requireNoPriorRepair(context, pool);
@@ -298,19 +298,19 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     return builder
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "repair the metadata of %s".formatted(pool.fullName()),
-                    LvmCommand.of("lvconvert", "--repair", pool.fullName()),
-                    new StepCondition.Present(context.groupUuid(), old))
+                    LvmCommandBuilder.of("lvconvert", "--repair", pool.fullName()),
+                    new PlanStepCondition.Present(context.groupUuid(), old))
                 .withPreconditions(
-                    new StepCondition.Named(pool.uuid(), pool.name()),
-                    new StepCondition.Active(pool.uuid(), pool.fullName(), false),
-                    new StepCondition.NameFree(context.groupUuid(), old))
-                .withTimeout(LvmStep.LONG_TIMEOUT))
+                    new PlanStepCondition.Named(pool.uuid(), pool.name()),
+                    new PlanStepCondition.Active(pool.uuid(), pool.fullName(), false),
+                    new PlanStepCondition.NameFree(context.groupUuid(), old))
+                .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                 "tag the old metadata",
-                LvmCommand.of(
+                LvmCommandBuilder.of(
                     "lvchange", LvmVolumePlanner.tagOptions(tags, List.of(), context.qualify(old))),
                 context.createdCondition(old, CreatedVolumeKind.THICK)))
         .expect("the metadata of %s is rebuilt from its readable parts", pool.fullName())
@@ -327,34 +327,34 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var name = metadata.fullName();
     var file =
         context.rules().backupDirectory().resolve(builder.backupName().dumpFileName()).toString();
-    var deactivate = LvmCommand.of("lvchange", "-an", name);
+    var deactivate = LvmCommandBuilder.of("lvchange", "-an", name);
     builder
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "activate %s for reading".formatted(name),
-                    LvmCommand.of("lvchange", "-y", "-ay", name),
-                    new StepCondition.Active(metadata.uuid(), name, true))
+                    LvmCommandBuilder.of("lvchange", "-y", "-ay", name),
+                    new PlanStepCondition.Active(metadata.uuid(), name, true))
                 .withUndo(deactivate))
         .step(
-            LvmStep.harmless(
+            LvmPlanStep.harmless(
                     "dump the readable content of %s".formatted(name),
                     List.of("thin_dump", "--repair", "-o", file, metadata.deviceMapperPath()))
                 .withSuccessCodes(0, 1)
-                .withTimeout(LvmStep.LONG_TIMEOUT))
+                .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
-            LvmStep.harmless("compress the dump", List.of("gzip", "-f", file))
+            LvmPlanStep.harmless("compress the dump", List.of("gzip", "-f", file))
                 .withSuccessCodes(0, 1)
-                .withTimeout(LvmStep.LONG_TIMEOUT))
+                .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "deactivate %s".formatted(name),
                     deactivate,
-                    new StepCondition.Active(metadata.uuid(), name, false))
+                    new PlanStepCondition.Active(metadata.uuid(), name, false))
                 .asHarmless())
         .expect("the readable metadata is saved in %s.gz", file);
   }
 
-  ExecutablePlan<LvmStep> setDiscards(SetDiscards change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> setDiscards(SetDiscards change) throws StorageSystemException {
     var pool = pool(change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
@@ -375,17 +375,17 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .backUp()
         .step(
-            LvmStep.on(
+            LvmPlanStep.on(
                     pool,
                     "set the discard mode of %s to %s".formatted(pool.fullName(), change.mode()),
-                    LvmCommand.of("lvchange", "--discards", change.mode(), pool.fullName()),
-                    new StepCondition.Discards(pool.uuid(), pool.fullName(), change.mode()))
-                .withUndo(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
+                    LvmCommandBuilder.of("lvchange", "--discards", change.mode(), pool.fullName()),
+                    new PlanStepCondition.Discards(pool.uuid(), pool.fullName(), change.mode()))
+                .withUndo(LvmCommandBuilder.of("lvchange", "--discards", now, pool.fullName())))
         .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
         .build();
   }
 
-  ExecutablePlan<LvmStep> setErrorIfNoSpace(SetErrorIfNoSpace change)
+  ExecutablePlan<LvmPlanStep> setErrorIfNoSpace(SetErrorIfNoSpace change)
       throws StorageSystemException {
     var pool = pool(change.pool());
     var name = pool.fullName();
@@ -394,11 +394,11 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       return builder.noChange("%s already has this setting".formatted(name));
     }
     LvmChangeValidator.requireHealthyPool(context.host(), pool);
-    var done = new StepCondition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
+    var done = new PlanStepCondition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
     return builder
         .backUp()
         .step(
-            LvmStep.on(
+            LvmPlanStep.on(
                     pool,
                     "set the behavior of %s when full".formatted(name),
                     errorWhenFull(name, change.enabled()),
@@ -409,10 +409,10 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private static List<String> errorWhenFull(String pool, boolean enabled) {
-    return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
+    return LvmCommandBuilder.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  ExecutablePlan<LvmStep> setAutoExtend(SetAutoExtend change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> setAutoExtend(SetAutoExtend change) throws StorageSystemException {
     var pool = pool(change.pool());
     var rule = change.rule();
     checkRule(rule);
@@ -430,25 +430,25 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var directory = context.host().settings().profileDirectory();
     builder
         .step(
-            LvmStep.harmless(
+            LvmPlanStep.harmless(
                 "create the profile directory", List.of("mkdir", "-p", "-m", "755", directory)))
         .step(writeProfile(directory, profile, rule))
         .step(
-            LvmStep.on(
+            LvmPlanStep.on(
                     pool,
                     "set the profile of %s to %s".formatted(pool.fullName(), profile),
-                    LvmCommand.of("lvchange", "--metadataprofile", profile, pool.fullName()),
-                    new StepCondition.HasProfile(pool.uuid(), pool.fullName(), profile))
+                    LvmCommandBuilder.of("lvchange", "--metadataprofile", profile, pool.fullName()),
+                    new PlanStepCondition.HasProfile(pool.uuid(), pool.fullName(), profile))
                 .withUndo(restoreProfileCommand(pool)));
     if (rule == null) {
       return builder.expect("LVM does not auto-extend %s", pool.fullName()).build();
     }
     builder.step(
-        LvmStep.of(
+        LvmPlanStep.of(
                 "enable dmeventd monitoring of %s".formatted(pool.fullName()),
-                LvmCommand.of("lvchange", "--monitor", "y", pool.fullName()),
-                new StepCondition.Monitored(pool.uuid(), pool.fullName()))
-            .withPreconditions(new StepCondition.Active(pool.uuid(), pool.fullName(), true)));
+                LvmCommandBuilder.of("lvchange", "--monitor", "y", pool.fullName()),
+                new PlanStepCondition.Monitored(pool.uuid(), pool.fullName()))
+            .withPreconditions(new PlanStepCondition.Active(pool.uuid(), pool.fullName(), true)));
     if (rule.maximumBytes() != null) {
       builder.note(
           "LVM cannot enforce a maximum size for %s; the limit of %s is only monitored",
@@ -477,7 +477,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private static LvmStep writeProfile(String directory, String name, @Nullable AutoExtendRule rule)
+  private static LvmPlanStep writeProfile(String directory, String name, @Nullable AutoExtendRule rule)
       throws Refused {
     LvmNameValidator.checkFile(name);
     var file = directory + "/" + name + ".profile";
@@ -492,13 +492,13 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             .formatted(
                 rule == null ? 100 : rule.thresholdPercent(),
                 rule == null ? 20 : rule.stepPercent());
-    return LvmStep.harmless("write the profile %s".formatted(file), List.of("tee", file))
+    return LvmPlanStep.harmless("write the profile %s".formatted(file), List.of("tee", file))
         .withInput(text);
   }
 
   private static List<String> restoreProfileCommand(LogicalVolumeRow pool) {
     return pool.profile().isEmpty()
-        ? LvmCommand.of("lvchange", "--detachprofile", pool.fullName())
-        : LvmCommand.of("lvchange", "--metadataprofile", pool.profile(), pool.fullName());
+        ? LvmCommandBuilder.of("lvchange", "--detachprofile", pool.fullName())
+        : LvmCommandBuilder.of("lvchange", "--metadataprofile", pool.profile(), pool.fullName());
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.lvm.LvmCommand;
-import io.lumeo.lvm.report.SegmentLocationFormatter;
+import io.lumeo.lvm.LvmCommandBuilder;
+import io.lumeo.lvm.report.LvmSegmentLocationFormatter;
 import io.lumeo.lvm.report.VolumeGroupBackup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.NotFound;
@@ -14,14 +14,14 @@ import java.util.TreeSet;
 
 /// Plans changes to volume groups.
 record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
-  ExecutablePlan<LvmStep> addDevices(AddDevices change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> addDevices(AddDevices change) throws StorageSystemException {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices can only be added to a volume group, not to a thin pool");
     }
     var missing = new ArrayList<String>();
     for (var path : change.devices()) {
       LvmNameValidator.checkDevice(path);
-      if (!new StepCondition.HasDevice(context.groupUuid(), path).holds(context.host())) {
+      if (!new PlanStepCondition.HasDevice(context.groupUuid(), path).holds(context.host())) {
         checkAddable(path);
         missing.add(path);
       }
@@ -33,11 +33,11 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     for (var path : missing) {
       builder
           .step(
-              LvmStep.of(
+              LvmPlanStep.of(
                       "add %s to %s".formatted(path, context.groupName()),
-                      LvmCommand.of("vgextend", context.groupName(), path),
-                      new StepCondition.HasDevice(context.groupUuid(), path))
-                  .withUndo(LvmCommand.of("vgreduce", context.groupName(), path)))
+                      LvmCommandBuilder.of("vgextend", context.groupName(), path),
+                      new PlanStepCondition.HasDevice(context.groupUuid(), path))
+                  .withUndo(LvmCommandBuilder.of("vgreduce", context.groupName(), path)))
           .expect("%s: extended with %s", context.groupName(), path);
     }
     return builder.build();
@@ -69,7 +69,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireBlankDevice(path, content);
   }
 
-  ExecutablePlan<LvmStep> restoreMetadata(RestoreGroupMetadata change)
+  ExecutablePlan<LvmPlanStep> restoreMetadata(RestoreGroupMetadata change)
       throws StorageSystemException {
     LvmNameValidator.checkFile(change.backup());
     if (context.hasThinPools()) {
@@ -96,10 +96,10 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .require("no volume has been created or extended since the backup")
         .backUp()
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                 "restore the metadata of %s".formatted(context.groupName()),
-                LvmCommand.of("vgcfgrestore", "-f", file, context.groupName()),
-                new StepCondition.HasVolumes(
+                LvmCommandBuilder.of("vgcfgrestore", "-f", file, context.groupName()),
+                new PlanStepCondition.HasVolumes(
                     context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
         .expect("%s: the volumes of sequence %d", context.groupName(), backup.sequence())
         .expect("restored as inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
@@ -139,7 +139,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       }
       if (!backedUp
           .locations()
-          .equals(SegmentLocationFormatter.of(volume, context.group().devices()))) {
+          .equals(LvmSegmentLocationFormatter.of(volume, context.group().devices()))) {
         throw new Refused(
             ("%s was moved since the backup, for example by pvmove; restoring would map it"
                     + " to stale data")

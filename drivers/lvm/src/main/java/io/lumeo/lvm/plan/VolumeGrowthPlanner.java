@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.problem.RemedyAction;
@@ -23,7 +23,7 @@ import java.util.Set;
 record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
-  ExecutablePlan<LvmStep> extend(ExtendVolume change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extend(ExtendVolume change) throws StorageSystemException {
     var volume = requireGrowable(change.volume());
     LvmChangeValidator.requireNoShrink(
         context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
@@ -36,7 +36,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     LvmChangeValidator.checkOnlineExtension(context, volume);
     var stored = context.group().uncached(volume);
-    var demand = ExtentRequirement.of(stored, wanted - now);
+    var demand = LvmExtentRequirement.of(stored, wanted - now);
     demand.checkFreeSpace(context);
     LvmChangeValidator.checkContiguousSpace(context, stored, demand);
     checkPool(stored);
@@ -90,7 +90,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private void extendTo(
-      LogicalVolumeRow volume, long extents, long wantedBytes, ExtentRequirement demand) {
+      LogicalVolumeRow volume, long extents, long wantedBytes, LvmExtentRequirement demand) {
     var name = volume.fullName();
     var title = "extend %s to %s".formatted(name, context.formatSize(extents));
     builder
@@ -113,18 +113,18 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
-  static LvmStep extendStep(
+  static LvmPlanStep extendStep(
       LvmPlanContext context, String title, LogicalVolumeRow volume, long extents) {
-    return LvmStep.on(
+    return LvmPlanStep.on(
         volume,
         title,
-        LvmCommand.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
-        new StepCondition.SizeAtLeast(
+        LvmCommandBuilder.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
+        new PlanStepCondition.SizeAtLeast(
             volume.uuid(), volume.fullName(), extents * context.extentBytes()));
   }
 
   /// The volume has the wanted size; its file system may not.
-  private ExecutablePlan<LvmStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem)
+  private ExecutablePlan<LvmPlanStep> finishGrowth(LogicalVolumeRow volume, boolean withFileSystem)
       throws StorageSystemException {
     if (withFileSystem && !fileSystemFillsVolume(volume)) {
       contentGrowthSteps(volume, false).forEach(builder::step);
@@ -136,7 +136,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder.noChange("%s already has this size".formatted(volume.fullName()));
   }
 
-  ExecutablePlan<LvmStep> growFileSystem(GrowFileSystem change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> growFileSystem(GrowFileSystem change) throws StorageSystemException {
     var volume = requireGrowable(change.volume());
     builder.affects(volume);
     var steps = contentGrowthSteps(volume, false);
@@ -148,7 +148,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private boolean fileSystemFillsVolume(LogicalVolumeRow volume) {
-    return new StepCondition.FileSystemFills(volume.uuid(), volume.fullName())
+    return new PlanStepCondition.FileSystemFills(volume.uuid(), volume.fullName())
         .holds(context.host());
   }
 
@@ -156,7 +156,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
-  private List<LvmStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger)
+  private List<LvmPlanStep> contentGrowthSteps(LogicalVolumeRow volume, boolean larger)
       throws StorageSystemException {
     if (!volume.active()) {
       throw new Refused(
@@ -183,7 +183,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           "the file system on %s is read-only; make it writable first"
               .formatted(volume.fullName()));
     }
-    var steps = new ArrayList<LvmStep>();
+    var steps = new ArrayList<LvmPlanStep>();
     var unlocked = content.unlocked();
     if (unlocked != null && (larger || !mappingFillsVolume(volume))) {
       LvmChangeValidator.requireTool(
@@ -196,7 +196,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   }
 
   private boolean mappingFillsVolume(LogicalVolumeRow volume) {
-    return new StepCondition.MappingFillsVolume(volume.uuid(), volume.fullName())
+    return new PlanStepCondition.MappingFillsVolume(volume.uuid(), volume.fullName())
         .holds(context.host());
   }
 
@@ -213,7 +213,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
   /// of xfs_growfs do not find it from inside another mount namespace.
-  private List<LvmStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
+  private List<LvmPlanStep> xfsSteps(LogicalVolumeRow volume, VolumeContent content)
       throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
@@ -223,7 +223,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
   }
 
-  private List<LvmStep> extSteps(LogicalVolumeRow volume, VolumeContent content)
+  private List<LvmPlanStep> extSteps(LogicalVolumeRow volume, VolumeContent content)
       throws StorageSystemException {
     LvmChangeValidator.requireTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
@@ -235,31 +235,31 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireTool(context.inputs(), "e2fsck", "e2fsprogs");
     // e2fsck exits with 1 after safe automatic repairs.
     var check =
-        LvmStep.harmless(
+        LvmPlanStep.harmless(
                 "check the file system on %s".formatted(volume.fullName()),
                 List.of("e2fsck", "-f", "-p", device))
             .withSuccessCodes(0, 1)
-            .withTimeout(LvmStep.LONG_TIMEOUT);
+            .withTimeout(LvmPlanStep.LONG_TIMEOUT);
     if (unlocked != null) {
       return List.of(
           check, growth); // the mapping keeps the volume open; e2fsck checks the mapped device
     }
     LvmChangeValidator.requireNotInUse(volume);
     return List.of(
-        check.withPreconditions(new StepCondition.NotInUse(volume.uuid(), volume.fullName())),
+        check.withPreconditions(new PlanStepCondition.NotInUse(volume.uuid(), volume.fullName())),
         growth);
   }
 
-  private static LvmStep fileSystemStep(LogicalVolumeRow volume, List<String> arguments) {
-    return LvmStep.on(
+  private static LvmPlanStep fileSystemStep(LogicalVolumeRow volume, List<String> arguments) {
+    return LvmPlanStep.on(
             volume,
             "grow the file system on %s".formatted(volume.fullName()),
             arguments,
-            new StepCondition.FileSystemFills(volume.uuid(), volume.fullName()))
-        .withTimeout(LvmStep.LONG_TIMEOUT);
+            new PlanStepCondition.FileSystemFills(volume.uuid(), volume.fullName()))
+        .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }
 
-  ExecutablePlan<LvmStep> trim(Trim change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> trim(Trim change) throws StorageSystemException {
     var volume = context.volume(change.volume());
     LvmChangeValidator.requireVisible(volume);
     LvmChangeValidator.requireStable(volume);
@@ -289,11 +289,11 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     return builder
         .affects(volume)
         .step(
-            LvmStep.of(
+            LvmPlanStep.of(
                     "trim %s".formatted(HumanFormat.sanitize(point)),
                     List.of("fstrim", "-v", point),
-                    new StepCondition.CommandSucceeded())
-                .withTimeout(LvmStep.LONG_TIMEOUT))
+                    new PlanStepCondition.CommandSucceeded())
+                .withTimeout(LvmPlanStep.LONG_TIMEOUT))
         .build();
   }
 

@@ -7,7 +7,7 @@ import java.util.List;
 /// `lv_attr_dup_with_info_and_seg_status` of lvm2. The report's named fields are preferred; where
 /// both exist they are compared.
 
-public record LogicalVolumeAttributes(AttributeString letters) {
+public record LogicalVolumeAttributes(LvmAttributeString letters) {
   /// Whether it is the temporary volume of a `pvmove`.
   public boolean isMove() {
     return letters.is(1, 'p');

@@ -72,7 +72,7 @@ public record LogicalVolumeRow(LvmReportRow row, List<LvmSegmentRow> segments, S
   }
 
   public LogicalVolumeAttributes attributes() {
-    return new LogicalVolumeAttributes(new AttributeString(row.text("lv_attr")));
+    return new LogicalVolumeAttributes(new LvmAttributeString(row.text("lv_attr")));
   }
 
   public long sizeBytes() {

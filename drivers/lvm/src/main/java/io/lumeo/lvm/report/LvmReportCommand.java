@@ -1,6 +1,6 @@
 package io.lumeo.lvm.report;
 
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -51,7 +51,7 @@ public final class LvmReportCommand {
     add(all, "lv", VOLUME);
     add(all, "seg", SEGMENT);
     add(all, "pvseg", DEVICE_SEGMENT);
-    return LvmCommand.of("fullreport", all);
+    return LvmCommandBuilder.of("fullreport", all);
   }
 
   private static void add(List<String> arguments, String report, String fields) {

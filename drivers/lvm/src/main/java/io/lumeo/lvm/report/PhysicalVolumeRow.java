@@ -37,11 +37,11 @@ public record PhysicalVolumeRow(LvmReportRow row) {
   }
 
   public boolean missing() {
-    return row.flag("pv_missing").isYes() || new AttributeString(row.text("pv_attr")).is(3, 'm');
+    return row.flag("pv_missing").isYes() || new LvmAttributeString(row.text("pv_attr")).is(3, 'm');
   }
 
   /// Whether new extents may be put there.
   public boolean allocatable() {
-    return new AttributeString(row.text("pv_attr")).is(1, 'a') && !missing();
+    return new LvmAttributeString(row.text("pv_attr")).is(1, 'a') && !missing();
   }
 }

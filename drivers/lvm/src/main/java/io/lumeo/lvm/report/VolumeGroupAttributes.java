@@ -12,7 +12,7 @@ public record VolumeGroupAttributes(
     boolean clustered,
     boolean shared) {
   static VolumeGroupAttributes parse(String letters) {
-    var a = new AttributeString(letters);
+    var a = new LvmAttributeString(letters);
     return new VolumeGroupAttributes(
         a.is(1, 'w'), a.is(3, 'x'), a.is(4, 'p'), a.is(5, 'c'), a.is(6, 'c'), a.is(6, 's'));
   }

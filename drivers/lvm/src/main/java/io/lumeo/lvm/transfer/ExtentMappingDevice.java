@@ -4,7 +4,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.PaddedDigest;
 import io.lumeo.storage.content.VolumeRange;
@@ -103,7 +103,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
                   "count=" + (sizeBytes - position),
                   "iflag=skip_bytes,count_bytes,fullblock",
                   "status=none")
-              .withTimeout(LvmStep.LONG_TIMEOUT);
+              .withTimeout(LvmPlanStep.LONG_TIMEOUT);
       readStream = DeviceStream.openForReading(host, read, position);
     }
     return readStream.read(lengthBytes);
@@ -124,7 +124,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
                   "oflag=seek_bytes",
                   "conv=notrunc,nocreat,fsync",
                   "status=none")
-              .withTimeout(LvmStep.LONG_TIMEOUT);
+              .withTimeout(LvmPlanStep.LONG_TIMEOUT);
       writeStream = DeviceStream.openForWriting(host, write, position);
     }
     writeStream.write(bytes);
@@ -148,7 +148,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   @Override
   public void zero() throws StorageSystemException {
     closeStreams();
-    host.run(HostCommand.of("blkdiscard", device()).withTimeout(LvmStep.LONG_TIMEOUT));
+    host.run(HostCommand.of("blkdiscard", device()).withTimeout(LvmPlanStep.LONG_TIMEOUT));
     var isEmpty =
         HostCommand.of(
                 "cmp",
@@ -156,7 +156,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
                 "--bytes=" + (sizeBytes + PaddedDigest.LEADING_PAD_BYTES),
                 device(),
                 "/dev/zero")
-            .withTimeout(LvmStep.LONG_TIMEOUT);
+            .withTimeout(LvmPlanStep.LONG_TIMEOUT);
     if (!host.run(isEmpty).succeeded()) {
       host.expectSuccess(
           HostCommand.of(
@@ -170,7 +170,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
                   "oflag=seek_bytes",
                   "conv=notrunc,nocreat,fsync",
                   "status=none")
-              .withTimeout(LvmStep.LONG_TIMEOUT));
+              .withTimeout(LvmPlanStep.LONG_TIMEOUT));
     }
   }
 
@@ -178,7 +178,7 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   public byte[] digest() throws StorageSystemException {
     closeStreams();
     var checksum =
-        host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(LvmStep.LONG_TIMEOUT));
+        host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(LvmPlanStep.LONG_TIMEOUT));
     return HexFormat.of().parseHex(checksum.split(" ", 2)[0]);
   }
 

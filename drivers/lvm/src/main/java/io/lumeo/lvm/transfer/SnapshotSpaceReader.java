@@ -5,7 +5,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.report.LogicalVolumeRow;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ public record SnapshotSpaceReader(
   /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
   /// @throws StorageSystemException.Refused if the pool has too little free metadata space
-  public List<SnapshotSpace> read(LvmHostState state, String poolUuid)
+  public List<ReclaimableSnapshotSpace> read(LvmHostState state, String poolUuid)
       throws StorageSystemException {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
@@ -55,11 +55,11 @@ public record SnapshotSpaceReader(
     return List.of();
   }
 
-  private List<SnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin)
+  private List<ReclaimableSnapshotSpace> read(String metadata, List<LogicalVolumeRow> thin)
       throws StorageSystemException {
     var unique = readExclusiveBytes(metadata);
     var successors = successors(thin);
-    var spaces = new ArrayList<SnapshotSpace>();
+    var spaces = new ArrayList<ReclaimableSnapshotSpace>();
     var deltas = MAX_DELTAS;
     for (var snapshot : oldestFirst(thin)) {
       var id = ThinDeltaReader.thinId(snapshot);
@@ -73,7 +73,7 @@ public record SnapshotSpaceReader(
           deltas = ending.isPresent() ? deltas : 0;
         }
         spaces.add(
-            new SnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
+            new ReclaimableSnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
       }
     }
     return spaces;

@@ -2,10 +2,10 @@ package io.lumeo.lvm.transfer;
 
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.inventory.KernelStatusReader;
+import io.lumeo.lvm.inventory.DmStatusReader;
 import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.plan.LvmPlanContext;
-import io.lumeo.lvm.plan.LvmStep;
+import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.SnapshotDelta;
@@ -53,7 +53,7 @@ public record ThinDeltaReader(
           metadata ->
               host.expectSuccess(
                   command(metadata, thinId(first), thinId(second))
-                      .withTimeout(LvmStep.SHORT_TIMEOUT)
+                      .withTimeout(LvmPlanStep.SHORT_TIMEOUT)
                       .withSink(parser)));
     }
     var delta = parser.delta();
@@ -90,7 +90,7 @@ public record ThinDeltaReader(
                         "--dev-id",
                         Long.toString(thinId(volume)),
                         metadata)
-                    .withTimeout(LvmStep.LONG_TIMEOUT)
+                    .withTimeout(LvmPlanStep.LONG_TIMEOUT)
                     .withSink(parser)));
     return VolumeRange.normalize(parser.inherited(), volume.sizeBytes());
   }
@@ -136,9 +136,9 @@ public record ThinDeltaReader(
                         "--thin2",
                         Long.toString(second),
                         metadata)
-                    .withTimeout(LvmStep.SHORT_TIMEOUT)
+                    .withTimeout(LvmPlanStep.SHORT_TIMEOUT)
                     .withSink(parser)));
-    var after = new KernelStatusReader(host).read(context.host().report()).get(pool.uuid());
+    var after = new DmStatusReader(host).read(context.host().report()).get(pool.uuid());
     if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
       throw new StorageSystemException.StalePlan(
           "%s changed while its metadata was being read; copy again".formatted(pool.fullName()));

@@ -23,10 +23,10 @@ class BackupNameAndErrorTest {
   @Test
   void backupNamesRoundTrip() {
     var name =
-        new MetadataBackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
+        new LvmMetadataBackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
     assertThat(name.fileName()).startsWith("vg-1.x.00000012.extend-volume.").endsWith(".vg");
-    assertThat(MetadataBackupName.parse(name.fileName())).contains(name);
-    assertThat(MetadataBackupName.parse("notes.txt")).isEmpty();
+    assertThat(LvmMetadataBackupName.parse(name.fileName())).contains(name);
+    assertThat(LvmMetadataBackupName.parse("notes.txt")).isEmpty();
   }
 
   @SeededTest(seeds = 100)
@@ -38,10 +38,10 @@ class BackupNameAndErrorTest {
       var age = Duration.ofHours(random.nextInt(24 * 60));
       var id = PlanId.generate(NOW.minus(age), random);
       names.add(
-          new MetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
+          new LvmMetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
     }
     names.add("mine.vg");
-    var expired = MetadataBackupName.expired(names, "vg", kept, days, NOW);
+    var expired = LvmMetadataBackupName.expired(names, "vg", kept, days, NOW);
     var left = new ArrayList<>(names);
     left.removeAll(expired);
     assertThat(expired).allMatch(name -> name.startsWith("vg."));
@@ -51,7 +51,7 @@ class BackupNameAndErrorTest {
     var horizon = NOW.minus(Duration.ofDays(days));
     assertThat(expired)
         .allMatch(name ->
-            MetadataBackupName.parse(name).orElseThrow().plan().timestamp().isBefore(horizon));
+            LvmMetadataBackupName.parse(name).orElseThrow().plan().timestamp().isBefore(horizon));
   }
 
   @Test
@@ -113,14 +113,14 @@ class BackupNameAndErrorTest {
         List.of(
             "Insufficient free space: 30 extents needed, but only 9 available",
             "Volume group \"vg\" has insufficient free space (9 extents): 30 required.")) {
-      var space = LvmError.failure(said, "x", "y", 4 << 20);
+      var space = LvmErrorClassifier.failure(said, "x", "y", 4 << 20);
       assertThat(((StorageSystemException.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
     }
   }
 
   private static void check(
       String said, Class<? extends StorageSystemException> type, String message) {
-    var failure = LvmError.failure(said, "extend vg/a", said.strip(), 4 << 20);
+    var failure = LvmErrorClassifier.failure(said, "extend vg/a", said.strip(), 4 << 20);
     assertThat(failure).isInstanceOf(type);
     assertThat(failure.getMessage()).contains("extend vg/a").doesNotContain("\n");
     if (!message.equals("84 MiB")) {

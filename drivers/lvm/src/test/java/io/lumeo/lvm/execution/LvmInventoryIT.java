@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.ExampleHost;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
@@ -88,25 +88,25 @@ class LvmInventoryIT {
   void bothVersionsPrintTheSameErrors() throws Exception {
     for (var host : List.of(guest.commands(), guest.commands(LvmTools.ofDebian13()))) {
       expectComplaint(
-          host, LvmError.NO_SPACE_FOR_NEW, "lvcreate", "-l", "9999", "-n", "no", "main");
-      expectComplaint(host, LvmError.NO_SPACE, "lvextend", "-l", "9999", "main/grown");
-      expectComplaint(host, LvmError.NOT_LARGER, "lvextend", "-l", "1", "main/grown");
-      expectComplaint(host, LvmError.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
-      expectComplaint(host, LvmError.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
-      expectComplaint(host, LvmError.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
-      expectComplaint(host, LvmError.NOT_FOUND, "lvremove", "main/none");
-      expectComplaint(host, LvmError.NOT_FOUND, "lvchange", "-ay", "none/none");
-      expectComplaint(host, LvmError.IN_USE, "lvremove", "-y", "main/files");
-      expectComplaint(host, LvmError.UNEXPECTED_PROMPT, "lvremove", "wide/striped");
+          host, LvmErrorClassifier.NO_SPACE_FOR_NEW, "lvcreate", "-l", "9999", "-n", "no", "main");
+      expectComplaint(host, LvmErrorClassifier.NO_SPACE, "lvextend", "-l", "9999", "main/grown");
+      expectComplaint(host, LvmErrorClassifier.NOT_LARGER, "lvextend", "-l", "1", "main/grown");
+      expectComplaint(host, LvmErrorClassifier.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
+      expectComplaint(host, LvmErrorClassifier.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
+      expectComplaint(host, LvmErrorClassifier.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
+      expectComplaint(host, LvmErrorClassifier.NOT_FOUND, "lvremove", "main/none");
+      expectComplaint(host, LvmErrorClassifier.NOT_FOUND, "lvchange", "-ay", "none/none");
+      expectComplaint(host, LvmErrorClassifier.IN_USE, "lvremove", "-y", "main/files");
+      expectComplaint(host, LvmErrorClassifier.UNEXPECTED_PROMPT, "lvremove", "wide/striped");
     }
   }
 
-  private static void expectComplaint(CommandRunner host, LvmError complaint, String... command)
+  private static void expectComplaint(CommandRunner host, LvmErrorClassifier complaint, String... command)
       throws Exception {
-    var line = LvmCommand.of(command[0], List.of(command).subList(1, command.length));
+    var line = LvmCommandBuilder.of(command[0], List.of(command).subList(1, command.length));
     var result = host.run(HostCommand.of(line));
     assertThat(result.exitCode()).as(result.toString()).isEqualTo(5);
-    assertThat(LvmError.of(result.stderr())).as(result.stderr()).isEqualTo(complaint);
+    assertThat(LvmErrorClassifier.of(result.stderr())).as(result.stderr()).isEqualTo(complaint);
   }
 
   @Test
@@ -114,7 +114,7 @@ class LvmInventoryIT {
     // By its exit status alone all would be well.
     assertThat(guest.shell("lvs half").expectSuccess().stderr()).contains("missing PV");
     var system =
-        new LvmSystem(
+        new LvmStorageSystem(
             "guest",
             guest.commands(),
             directory.resolve("state"),

@@ -2,14 +2,14 @@ package io.lumeo.lvm.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.lvm.inventory.BlkidResult;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class BootReferenceFinderTest {
-  private final BlockProbe probe =
-      new BlockProbe(Map.of("UUID", "ab-12", "LABEL", "my data"), false);
+  private final BlkidResult probe =
+      new BlkidResult(Map.of("UUID", "ab-12", "LABEL", "my data"), false);
 
   @ParameterizedTest
   @CsvSource(

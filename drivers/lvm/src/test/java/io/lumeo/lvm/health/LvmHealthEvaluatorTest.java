@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
-import io.lumeo.lvm.inventory.LvmSettings;
+import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.lvm.report.DmStatusParser;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;
@@ -222,12 +222,12 @@ class LvmHealthEvaluatorTest {
             row(Map.of("lv_name", "p", "lv_layout", "thin,pool", "lv_profile", "fast")),
             List.of(new LvmSegmentRow(new LvmReportRow(Map.of("seg_monitor", "monitored")))));
     var settings =
-        new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF,
-            LvmSettings.AutoExtendSettings.OFF,
+        new LvmConfValues(
+            LvmConfValues.AutoExtendSettings.OFF,
+            LvmConfValues.AutoExtendSettings.OFF,
             true,
             true,
-            Map.of("fast", new LvmSettings.AutoExtendSettings(70, 25)),
+            Map.of("fast", new LvmConfValues.AutoExtendSettings(70, 25)),
             "/etc/lvm/profile",
             "");
     var shown = inventory(settings, Map.of(), pool).pool("p").orElseThrow();
@@ -266,9 +266,9 @@ class LvmHealthEvaluatorTest {
 
   private static Inventory inventory(Map<String, String> groupFields, LogicalVolumeRow... volumes) {
     return inventory(
-        new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF,
-            LvmSettings.AutoExtendSettings.OFF,
+        new LvmConfValues(
+            LvmConfValues.AutoExtendSettings.OFF,
+            LvmConfValues.AutoExtendSettings.OFF,
             true,
             false,
             Map.of(),
@@ -279,7 +279,7 @@ class LvmHealthEvaluatorTest {
   }
 
   private static Inventory inventory(
-      LvmSettings settings, Map<String, String> groupFields, LogicalVolumeRow... volumes) {
+      LvmConfValues settings, Map<String, String> groupFields, LogicalVolumeRow... volumes) {
     return LvmInventoryMapper.of(
         "host",
         new LvmHostState(

@@ -13,7 +13,7 @@ import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.health.FileSystemSizeReader;
 import io.lumeo.lvm.health.FileSystemSizeReader.SizeQuery;
-import io.lumeo.lvm.inventory.LvmSettings.AutoExtendSettings;
+import io.lumeo.lvm.inventory.LvmConfValues.AutoExtendSettings;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmReportRow;
@@ -92,7 +92,7 @@ class ToolOutputTest {
   @Test
   void parsesBlkidOutputPerDevice() {
     var found =
-        BlockProbe.parse(
+        BlkidResult.parse(
             """
             DEVNAME=/dev/vg/a
             UUID=1-2
@@ -106,14 +106,14 @@ class ToolOutputTest {
             PTTYPE=gpt
             """);
     assertThat(found.get("/dev/vg/a"))
-        .returns("ext4", BlockProbe::type)
-        .returns("filesystem", BlockProbe::usage)
-        .returns("1-2", BlockProbe::uuid)
+        .returns("ext4", BlkidResult::type)
+        .returns("filesystem", BlkidResult::usage)
+        .returns("1-2", BlkidResult::uuid)
         .returns(4_096_000L, probe -> probe.fileSystemBytes().orElseThrow());
     assertThat(found.get("/dev/vg/a").values()).containsEntry("LABEL", "it's");
     assertThat(found.get("/dev/vg/b"))
-        .returns("gpt", BlockProbe::type)
-        .returns("partitiontable", BlockProbe::usage)
+        .returns("gpt", BlkidResult::type)
+        .returns("partitiontable", BlkidResult::usage)
         .returns(true, probe -> probe.fileSystemBytes().isEmpty());
   }
 
@@ -122,10 +122,10 @@ class ToolOutputTest {
     var types = Map.of("/dev/a", "ext4", "/dev/c", "xfs", "/dev/e", "swap");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/bad", "/dev/e");
     var warnings = new ArrayList<String>();
-    var found = BlockProbe.probeAll(host(command -> blkid(command, types)), devices, warnings);
+    var found = BlkidResult.probeAll(host(command -> blkid(command, types)), devices, warnings);
     assertThat(found)
         .containsOnlyKeys("/dev/a", "/dev/b", "/dev/c", "/dev/d", "/dev/two", "/dev/e");
-    assertThat(found.get("/dev/b")).isEqualTo(BlockProbe.EMPTY);
+    assertThat(found.get("/dev/b")).isEqualTo(BlkidResult.EMPTY);
     assertThat(found.get("/dev/two").ambivalent()).isTrue();
     assertThat(found.get("/dev/e").type()).isEqualTo("swap");
     assertThat(warnings).singleElement().asString().contains("/dev/bad");
@@ -142,17 +142,17 @@ class ToolOutputTest {
           asked.add(command);
           return blkid(command, types);
         });
-    var found = BlockProbe.probeAllFast(host, devices, warnings);
+    var found = BlkidResult.probeAllFast(host, devices, warnings);
     assertThat(found)
         .containsOnlyKeys("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty")
-        .containsEntry("/dev/empty", BlockProbe.EMPTY);
+        .containsEntry("/dev/empty", BlkidResult.EMPTY);
     assertThat(found.get("/dev/a").type()).isEqualTo("ext4");
     assertThat(found.get("/dev/b").type()).isEqualTo("zfs_member");
     assertThat(found.get("/dev/two").ambivalent()).isTrue();
     assertThat(warnings).singleElement().asString().contains("/dev/bad");
 
     asked.clear();
-    assertThat(BlockProbe.probeAllFast(host, List.of("/dev/a", "/dev/c"), warnings)).hasSize(2);
+    assertThat(BlkidResult.probeAllFast(host, List.of("/dev/a", "/dev/c"), warnings)).hasSize(2);
     assertThat(asked).as("nothing is read for it where something is").hasSize(1);
   }
 
@@ -293,7 +293,7 @@ class ToolOutputTest {
   void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageSystemException {
     var asked = new ArrayList<String>();
     var time = new AtomicReference<>(Instant.EPOCH);
-    var answers = new CommandCache(host(command -> settings(command, asked)), time::get);
+    var answers = new CommandResultCache(host(command -> settings(command, asked)), time::get);
     var reader = new LvmSettingsReader(answers);
     var report = report("fast", "gone");
     var settings = reader.read(report, true);
@@ -311,7 +311,7 @@ class ToolOutputTest {
     assertThat(asked).hasSize(6);
     assertThat(reader.read(report, true).profiles()).isEqualTo(settings.profiles());
     assertThat(asked).as("what had no answer").hasSize(8).endsWith("lvm", "pgrep");
-    time.set(Instant.EPOCH.plus(CommandCache.TIME_TO_LIVE));
+    time.set(Instant.EPOCH.plus(CommandResultCache.TIME_TO_LIVE));
     reader.read(report, false);
     assertThat(asked).as("nobody watches the pools").hasSize(12);
     answers.invalidate();
@@ -322,7 +322,7 @@ class ToolOutputTest {
   @Test
   void aMonitoredPoolImpliesDmeventdRuns() throws StorageSystemException {
     var asked = new ArrayList<String>();
-    var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
+    var answers = new CommandResultCache(host(command -> settings(command, asked)), Instant::now);
     var watched = new LvmSegmentRow(new LvmReportRow(Map.of("seg_monitor", "monitored")));
     var pool =
         new LogicalVolumeRow(new LvmReportRow(Map.of("lv_layout", "thin,pool")), List.of(watched));
@@ -339,7 +339,7 @@ class ToolOutputTest {
   @Test
   void skipsSettingsWithoutThinPools() throws StorageSystemException {
     var asked = new ArrayList<String>();
-    var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
+    var answers = new CommandResultCache(host(command -> settings(command, asked)), Instant::now);
     var settings =
         new LvmSettingsReader(answers).read(new LvmReport(List.of(), List.of(), List.of()), false);
     assertThat(settings.thinPools()).isEqualTo(AutoExtendSettings.OFF);

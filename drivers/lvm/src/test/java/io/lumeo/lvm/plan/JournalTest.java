@@ -32,7 +32,7 @@ class JournalTest {
   private static final Change CHANGE =
       new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
 
-  private static final List<StepCondition> CONDITIONS = RecordSamples.of(StepCondition.class);
+  private static final List<PlanStepCondition> CONDITIONS = RecordSamples.of(PlanStepCondition.class);
 
   @Test
   void everyConditionHasADescription() {
@@ -41,8 +41,8 @@ class JournalTest {
 
   @Test
   void entriesRoundTrip() throws StorageSystemException {
-    var journal = new PlanJournal<>(directory, LvmStep.class);
-    var written = new ArrayList<PlanJournalEntry<LvmStep>>();
+    var journal = new PlanJournal<>(directory, LvmPlanStep.class);
+    var written = new ArrayList<PlanJournalEntry<LvmPlanStep>>();
     for (int i = 0; i < 3; i++) {
       var entry =
           entry(i)
@@ -52,24 +52,24 @@ class JournalTest {
       written.add(entry);
     }
     for (var entry : written) {
-      assertThat(new PlanJournal<>(directory, LvmStep.class).loadForResume(entry.id()))
+      assertThat(new PlanJournal<>(directory, LvmPlanStep.class).loadForResume(entry.id()))
           .contains(entry);
     }
     assertThat(written.getFirst().toUnfinishedPlan().stepsDone()).isEqualTo(1);
   }
 
-  private static PlanJournalEntry<LvmStep> entry(int number) {
-    var steps = new ArrayList<LvmStep>();
+  private static PlanJournalEntry<LvmPlanStep> entry(int number) {
+    var steps = new ArrayList<LvmPlanStep>();
     for (var condition : CONDITIONS) {
       steps.add(
-          LvmStep.of("do \"it\"", List.of("lvm", "x\ny"), condition)
+          LvmPlanStep.of("do \"it\"", List.of("lvm", "x\ny"), condition)
               .withInput("input\n")
               .withUndo(List.of("lvm", "back"))
               .withPreconditions(condition, condition)
               .withSuccessCodes(0, 1)
               .withTimeout(Duration.ofSeconds(3)));
     }
-    steps.add(LvmStep.harmless("look", List.of("true")));
+    steps.add(LvmPlanStep.harmless("look", List.of("true")));
     var plan =
         new Plan(
             PlanId.generate(NOW.plusSeconds(number), new Random(number)).text(),
@@ -78,7 +78,7 @@ class JournalTest {
             "g",
             12,
             List.of("p"),
-            steps.stream().map(LvmStep::toPlanStep).toList(),
+            steps.stream().map(LvmPlanStep::toPlanStep).toList(),
             List.of("e"),
             List.of("n"));
     return PlanJournalEntry.begin(new ExecutablePlan<>(plan, TAGS, steps), NOW);

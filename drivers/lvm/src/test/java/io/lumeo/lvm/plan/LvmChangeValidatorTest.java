@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.lvm.SimulatedHost.LogicalVolume;
 import io.lumeo.lvm.inventory.LvmHostState;
-import io.lumeo.lvm.inventory.LvmSettings;
+import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.LvmReportParser;
 import io.lumeo.lvm.report.UnreadableReportException;
@@ -157,7 +157,7 @@ class LvmChangeValidatorTest {
   }
 
   private static Plan plan(SimulatedHost host, Change change) throws StorageSystemException {
-    return new LvmSystem(
+    return new LvmStorageSystem(
             "host",
             host,
             Path.of("/nowhere/that/is/used"),
@@ -1029,7 +1029,7 @@ class LvmChangeValidatorTest {
     var planner = new LvmPlanner("host", LvmDriverConfig.defaults());
     assertThatThrownBy(() ->
             planner.plan(
-                copies, PlanInputs.NONE, rename(a, "b"), PlanId.generate(NOW, new Random(1))))
+                copies, LvmPlanInputs.NONE, rename(a, "b"), PlanId.generate(NOW, new Random(1))))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("vg and copy are clones of one volume group");
   }
@@ -1045,9 +1045,9 @@ class LvmChangeValidatorTest {
             + "]}";
     return new LvmHostState(
         NOW,
-        new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF,
-            LvmSettings.AutoExtendSettings.OFF,
+        new LvmConfValues(
+            LvmConfValues.AutoExtendSettings.OFF,
+            LvmConfValues.AutoExtendSettings.OFF,
             true,
             true,
             Map.of(),

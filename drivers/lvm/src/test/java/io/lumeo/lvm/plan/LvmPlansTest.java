@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.CommandInterceptor;
-import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.LvmCommandBuilder;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.lvm.execution.MetadataBackupName;
+import io.lumeo.lvm.execution.LvmMetadataBackupName;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmReportRow;
 import io.lumeo.lvm.report.LvmSegmentRow;
@@ -51,12 +51,12 @@ class LvmPlansTest {
 
   @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
-  private LvmSystem system;
+  private LvmStorageSystem system;
 
   @BeforeEach
   void open() {
     system =
-        new LvmSystem(
+        new LvmStorageSystem(
             "host",
             host,
             directory,
@@ -231,7 +231,7 @@ class LvmPlansTest {
             "lvm",
             "vgcfgbackup",
             "--config",
-            LvmCommand.CONFIG,
+            LvmCommandBuilder.CONFIG,
             "-f",
             "/var/lib/lumeo/vgcfg/vg.00000007.rename.%s.vg".formatted(plan.id()),
             "vg");
@@ -353,22 +353,22 @@ class LvmPlansTest {
 
   @Test
   void stripesAndCopiesAreCounted() throws StorageSystemException {
-    assertThat(ExtentRequirement.of(laidOut("striped", 3), 10))
-        .isEqualTo(new ExtentRequirement(12, 12, 3));
-    assertThat(ExtentRequirement.of(laidOut("raid1", 2), 10))
-        .isEqualTo(new ExtentRequirement(10, 20, 2));
-    assertThat(ExtentRequirement.of(laidOut("linear", 1), 10))
-        .isEqualTo(new ExtentRequirement(10, 10, 1));
-    assertThat(ExtentRequirement.of(laidOut("thin", 0), 10))
-        .isEqualTo(new ExtentRequirement(10, 0, 0));
-    assertThat(ExtentRequirement.of(laidOut("raid10", 4), 9))
-        .isEqualTo(new ExtentRequirement(10, 20, 4));
-    assertThat(ExtentRequirement.of(laidOut("raid5_ls", 4), 10))
-        .isEqualTo(new ExtentRequirement(12, 16, 4));
-    assertThat(ExtentRequirement.of(laidOut("raid6", 5), 10))
-        .isEqualTo(new ExtentRequirement(12, 20, 5));
-    assertThat(ExtentRequirement.layout(laidOut("raid6", 5))).isEqualTo(new RaidLayout(3, 2));
-    assertThatThrownBy(() -> ExtentRequirement.of(laidOut("cache", 1), 10))
+    assertThat(LvmExtentRequirement.of(laidOut("striped", 3), 10))
+        .isEqualTo(new LvmExtentRequirement(12, 12, 3));
+    assertThat(LvmExtentRequirement.of(laidOut("raid1", 2), 10))
+        .isEqualTo(new LvmExtentRequirement(10, 20, 2));
+    assertThat(LvmExtentRequirement.of(laidOut("linear", 1), 10))
+        .isEqualTo(new LvmExtentRequirement(10, 10, 1));
+    assertThat(LvmExtentRequirement.of(laidOut("thin", 0), 10))
+        .isEqualTo(new LvmExtentRequirement(10, 0, 0));
+    assertThat(LvmExtentRequirement.of(laidOut("raid10", 4), 9))
+        .isEqualTo(new LvmExtentRequirement(10, 20, 4));
+    assertThat(LvmExtentRequirement.of(laidOut("raid5_ls", 4), 10))
+        .isEqualTo(new LvmExtentRequirement(12, 16, 4));
+    assertThat(LvmExtentRequirement.of(laidOut("raid6", 5), 10))
+        .isEqualTo(new LvmExtentRequirement(12, 20, 5));
+    assertThat(LvmExtentRequirement.layout(laidOut("raid6", 5))).isEqualTo(new RaidLayout(3, 2));
+    assertThatThrownBy(() -> LvmExtentRequirement.of(laidOut("cache", 1), 10))
         .isInstanceOf(StorageSystemException.Unsupported.class);
   }
 
@@ -603,7 +603,7 @@ class LvmPlansTest {
     var racing =
         new CommandInterceptor(host, "vgcfgbackup", () -> old.tags.remove(VolumeTags.MANAGED));
     var other =
-        new LvmSystem(
+        new LvmStorageSystem(
             "host",
             racing,
             directory,
@@ -646,8 +646,8 @@ class LvmPlansTest {
     assertThat(old.active).isFalse();
   }
 
-  private LvmSystem another(CommandRunner commands) {
-    return new LvmSystem(
+  private LvmStorageSystem another(CommandRunner commands) {
+    return new LvmStorageSystem(
         "host",
         commands,
         directory,
@@ -906,7 +906,7 @@ class LvmPlansTest {
     for (int i = 0; i < 60; i++) {
       var id = PlanId.generate(NOW.minus(Duration.ofDays(40 + i)), new Random(i));
       host.files.put(
-          "/var/lib/lumeo/vgcfg/" + new MetadataBackupName("vg", i, "rename", id).fileName(),
+          "/var/lib/lumeo/vgcfg/" + new LvmMetadataBackupName("vg", i, "rename", id).fileName(),
           "old");
     }
     host.files.put("/var/lib/lumeo/vgcfg/notes.txt", "mine");

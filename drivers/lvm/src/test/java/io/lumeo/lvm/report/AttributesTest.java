@@ -92,6 +92,6 @@ class AttributesTest {
   }
 
   private static LogicalVolumeAttributes of(String letters) {
-    return new LogicalVolumeAttributes(new AttributeString(letters));
+    return new LogicalVolumeAttributes(new LvmAttributeString(letters));
   }
 }

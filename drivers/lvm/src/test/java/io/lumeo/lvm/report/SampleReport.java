@@ -4,7 +4,7 @@ import io.lumeo.lvm.execution.LvmBackupStatus;
 import io.lumeo.lvm.health.DeviceFaultDetector;
 import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.inventory.LvmHostState;
-import io.lumeo.lvm.inventory.LvmSettings;
+import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ public final class SampleReport {
   private final List<DeviceFaultDetector.DeviceFault> faults = new ArrayList<>();
   private final Map<String, String> ambiguousAtBoot = new HashMap<>();
   private String poolStatus = "4 1/2 3/4 - rw";
-  private LvmSettings settings;
+  private LvmConfValues settings;
   private LvmBackupStatus backups;
 
   public SampleReport() {
@@ -61,10 +61,10 @@ public final class SampleReport {
   }
 
   public void watching(boolean monitoring, boolean daemonRuns, int snapshotThreshold) {
-    var snapshots = new LvmSettings.AutoExtendSettings(snapshotThreshold, 20);
+    var snapshots = new LvmConfValues.AutoExtendSettings(snapshotThreshold, 20);
     settings =
-        new LvmSettings(
-            LvmSettings.AutoExtendSettings.OFF,
+        new LvmConfValues(
+            LvmConfValues.AutoExtendSettings.OFF,
             snapshots,
             monitoring,
             daemonRuns,

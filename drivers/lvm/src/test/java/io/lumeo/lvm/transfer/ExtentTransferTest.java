@@ -11,7 +11,7 @@ import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
@@ -56,7 +56,7 @@ class ExtentTransferTest {
   private final FakeDeviceMapper mapper = new FakeDeviceMapper();
   private SimulatedHost.LogicalVolume pool;
   private SimulatedHost.LogicalVolume monday;
-  private LvmSystem lvm;
+  private LvmStorageSystem lvm;
 
   @BeforeEach
   void make() {
@@ -68,8 +68,8 @@ class ExtentTransferTest {
     lvm = system();
   }
 
-  private LvmSystem system() {
-    return new LvmSystem(
+  private LvmStorageSystem system() {
+    return new LvmStorageSystem(
         "here",
         mapper,
         directory,

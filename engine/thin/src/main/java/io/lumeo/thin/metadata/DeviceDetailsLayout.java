@@ -3,7 +3,7 @@ package io.lumeo.thin.metadata;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
@@ -34,7 +34,7 @@ public final class DeviceDetailsLayout {
 
   private DeviceDetailsLayout() {}
 
-  public static ThinDeviceDetails read(ThinId id, MemorySegment segment, long offset) {
+  public static ThinDeviceDetails read(ThinDeviceId id, MemorySegment segment, long offset) {
     return new ThinDeviceDetails(
         id,
         segment.get(U64, offset + MAPPED),

@@ -5,8 +5,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeDiffVisitor;
 import io.lumeo.persistentdata.BTreeValueType;
-import io.lumeo.persistentdata.BlockChecksum;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockChecksum;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.persistentdata.KeyRange;
@@ -14,9 +14,9 @@ import io.lumeo.persistentdata.SealedTransaction;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.PoolShutdownRecord;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -79,7 +79,7 @@ public final class PoolMetadata {
   private int deviceCount;
 
   private boolean changed;
-  private final Map<ThinId, ThinDeviceState> states = new HashMap<>();
+  private final Map<ThinDeviceId, ThinDeviceState> states = new HashMap<>();
   private final List<ThinDeviceState> changedDevices = new ArrayList<>();
 
   private PoolMetadata(
@@ -214,7 +214,7 @@ public final class PoolMetadata {
     details.forEach(
         detailsRoot,
         0,
-        ThinId.MAX + 1L,
+        ThinDeviceId.MAX + 1L,
         (key, node, offset) -> {
           count[0]++;
           return true;
@@ -294,7 +294,7 @@ public final class PoolMetadata {
   ///
   /// @param displaced as for [#rollBack]
   /// @throws StorageException.NotFound if the device does not exist
-  public long blocksToRollBack(ThinId target, @Nullable ThinId displaced) throws IOException {
+  public long blocksToRollBack(ThinDeviceId target, @Nullable ThinDeviceId displaced) throws IOException {
     var estimator = estimator();
     return displaced == null
         ? blocksForUpdate() + estimator.toDelete(mappedBlocks(target))
@@ -331,7 +331,7 @@ public final class PoolMetadata {
   /// The free blocks required to delete a device in one update.
   ///
   /// @throws StorageException.NotFound if the device does not exist
-  public long blocksToDelete(ThinId id) throws IOException {
+  public long blocksToDelete(ThinDeviceId id) throws IOException {
     return estimator().toDelete(mappedBlocks(id));
   }
 
@@ -393,7 +393,7 @@ public final class PoolMetadata {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Damaged if it has details but no mapping tree
-  public ThinDeviceState device(ThinId id) throws IOException {
+  public ThinDeviceState device(ThinDeviceId id) throws IOException {
     var known = states.get(id);
     if (known != null) {
       return known;
@@ -413,14 +413,14 @@ public final class PoolMetadata {
     return new ThinDeviceState(DeviceDetailsLayout.read(id, value, 0), root);
   }
 
-  long mappedBlocks(ThinId id) throws IOException {
+  long mappedBlocks(ThinDeviceId id) throws IOException {
     return device(id).mappedBlocks;
   }
 
   /// Returns whether the device exists.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public boolean exists(ThinId id) throws IOException {
+  public boolean exists(ThinDeviceId id) throws IOException {
     return states.containsKey(id)
         || details.get(
             detailsRoot, id.value(), MemorySegment.ofArray(new byte[DeviceDetailsLayout.BYTES]));
@@ -430,7 +430,7 @@ public final class PoolMetadata {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is being deleted
-  public ThinDeviceState pin(ThinId id) throws IOException {
+  public ThinDeviceState pin(ThinDeviceId id) throws IOException {
     var state = device(id);
     requireNotDeleting(state);
     state.openCount++;
@@ -447,7 +447,7 @@ public final class PoolMetadata {
   /// snapshotted or used in a rollback.
   ///
   /// @throws StorageException.Busy if it is open or already being deleted
-  public ThinDeviceState beginDeletion(ThinId id) throws IOException {
+  public ThinDeviceState beginDeletion(ThinDeviceId id) throws IOException {
     requireClosed(id);
     var state = pin(id);
     state.deleting = true;
@@ -471,7 +471,7 @@ public final class PoolMetadata {
   /// Checks that a device is not in use.
   ///
   /// @throws StorageException.Busy if it is open or being deleted
-  public void requireClosed(ThinId id) throws IOException {
+  public void requireClosed(ThinDeviceId id) throws IOException {
     var state = device(id);
     requireNotDeleting(state);
     if (state.openCount > 0) {
@@ -487,7 +487,7 @@ public final class PoolMetadata {
   }
 
   /// Returns the device if it is open, otherwise null.
-  public @Nullable ThinDeviceState pinned(ThinId id) {
+  public @Nullable ThinDeviceState pinned(ThinDeviceId id) {
     var state = states.get(id);
     return state == null || state.openCount == 0 ? null : state;
   }
@@ -515,9 +515,9 @@ public final class PoolMetadata {
     details.forEach(
         detailsRoot,
         0,
-        ThinId.MAX + 1L,
+        ThinDeviceId.MAX + 1L,
         (key, node, offset) -> {
-          var id = new ThinId((int) key);
+          var id = new ThinDeviceId((int) key);
           var state = states.get(id);
           visitor.device(
               state == null ? DeviceDetailsLayout.read(id, node, offset) : state.details());
@@ -538,7 +538,7 @@ public final class PoolMetadata {
   ///
   /// @throws StorageException.AlreadyExists if the id is in use
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public void createThin(ThinId id) throws IOException {
+  public void createThin(ThinDeviceId id) throws IOException {
     checkNew(id);
     begin();
     addDevice(
@@ -546,7 +546,7 @@ public final class PoolMetadata {
         mappings.createEmpty());
   }
 
-  private void checkNew(ThinId id) throws IOException {
+  private void checkNew(ThinDeviceId id) throws IOException {
     if (exists(id)) {
       throw new StorageException.AlreadyExists(
           "thin device %s already exists; choose another id".formatted(id));
@@ -568,7 +568,7 @@ public final class PoolMetadata {
   /// @throws StorageException.Unsupported if the snapshot clock is exhausted
   public void createSnapshots(List<ThinPool.SnapshotPair> pairs) throws IOException {
     checkSnapshotClock();
-    Set<ThinId> created = new HashSet<>();
+    Set<ThinDeviceId> created = new HashSet<>();
     for (var pair : pairs) {
       checkNew(pair.snapshot());
       if (!created.add(pair.snapshot())) {
@@ -613,7 +613,7 @@ public final class PoolMetadata {
   ///   immediately
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws StorageException.Unsupported if the snapshot clock is exhausted
-  public void rollBack(ThinId target, ThinId source, @Nullable ThinId displaced)
+  public void rollBack(ThinDeviceId target, ThinDeviceId source, @Nullable ThinDeviceId displaced)
       throws IOException {
     checkSnapshotClock();
     if (displaced != null) {
@@ -648,7 +648,7 @@ public final class PoolMetadata {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is open or being deleted
-  public void delete(ThinId id) throws IOException {
+  public void delete(ThinDeviceId id) throws IOException {
     requireClosed(id);
     var state = device(id);
     begin();
@@ -928,10 +928,10 @@ public final class PoolMetadata {
     begin();
     storeChangedDevices();
     var none = new SpaceMapRoot(0, 0, 0, 0);
-    var copy = transaction.newBlock(BlockKind.SUPERBLOCK);
+    var copy = transaction.newBlock(MetadataBlockKind.SUPERBLOCK);
     superblock(none, none).asMetadataSnapshot().write(copy.bytes());
     // It may be released, and so read, before it was ever written.
-    BlockChecksum.seal(copy.bytes(), copy.block(), BlockKind.SUPERBLOCK);
+    MetadataBlockChecksum.seal(copy.bytes(), copy.block(), MetadataBlockKind.SUPERBLOCK);
     transaction.increment(topLevelRoot);
     transaction.increment(detailsRoot);
     heldRoot = copy.block();
@@ -944,7 +944,7 @@ public final class PoolMetadata {
     if (heldRoot == 0) {
       throw new StorageException.NotFound("the pool has no metadata snapshot to release");
     }
-    var held = Superblock.read(transaction.read(heldRoot, BlockKind.SUPERBLOCK), heldRoot, false);
+    var held = Superblock.read(transaction.read(heldRoot, MetadataBlockKind.SUPERBLOCK), heldRoot, false);
     begin();
     topLevel.delete(held.mappingRoot());
     details.delete(held.detailsRoot());
@@ -987,16 +987,16 @@ public final class PoolMetadata {
   /// Creates the shutdown record after the final commit to `device`.
   ///
   /// @throws IOException if the device cannot be read
-  public ShutdownRecord shutdownRecord(BlockDevice device) throws IOException {
+  public PoolShutdownRecord shutdownRecord(BlockDevice device) throws IOException {
     var free = new ArrayList<Long>();
     for (long block = 1;
-        block < metadataBlocks() && free.size() < ShutdownRecord.FREE_BLOCKS;
+        block < metadataBlocks() && free.size() < PoolShutdownRecord.FREE_BLOCKS;
         block++) {
       if (transaction.count(block) == 0) {
         free.add(block);
       }
     }
-    return ShutdownRecord.of(device, topLevelRoot, detailsRoot, free);
+    return PoolShutdownRecord.of(device, topLevelRoot, detailsRoot, free);
   }
 
   // Transactions

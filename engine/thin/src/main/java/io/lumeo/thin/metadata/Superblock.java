@@ -7,8 +7,8 @@ import static java.lang.foreign.MemoryLayout.structLayout;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.persistentdata.BlockChecksum;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockChecksum;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -157,7 +157,7 @@ public record Superblock(
               .formatted(block.get(U64, MAGIC_OFFSET), MAGIC),
           Remedy.manual("specify the pool's metadata file or device"));
     }
-    BlockChecksum.verify(block, blockNumber, BlockKind.SUPERBLOCK);
+    MetadataBlockChecksum.verify(block, blockNumber, MetadataBlockKind.SUPERBLOCK);
     int version = block.get(U32, VERSION_OFFSET);
     if (version != VERSION) {
       throw new StorageException.Unsupported(

@@ -3,7 +3,7 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.ThinDevice.PendingShrink;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// write-locked. A node that another device can reach is never modified in place, so readers of
 /// this device's tree need to validate against this lock only.
 public final class ThinDeviceState {
-  public final ThinId id;
+  public final ThinDeviceId id;
   public final StampedLock tree = new StampedLock();
   final long transactionId;
   public final int creationTime;

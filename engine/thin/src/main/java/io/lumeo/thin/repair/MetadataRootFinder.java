@@ -3,19 +3,19 @@ package io.lumeo.thin.repair;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.persistentdata.BTreeNodeReader;
 import io.lumeo.persistentdata.BTreeNodeView;
-import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.DataHoleMap;
 import io.lumeo.thin.PoolProgressMonitor;
-import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.PoolShutdownRecord;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.DeviceDetailsLayout;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.repair.MappingTreeNode.NodeBounds;
-import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
+import io.lumeo.thin.repair.PoolMetadataRecoveryReport.RootCandidate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,10 +66,10 @@ final class MetadataRootFinder {
   /// @param deleted tests whether a device missing from the catalog was deleted
   record CommitEvidence(
       long mappingRoot,
-      @Nullable ShutdownRecord shutdownRecord,
-      @Nullable Map<ThinId, ThinDeviceDetails> details,
-      Set<ThinId> named,
-      Predicate<ThinId> deleted) {}
+      @Nullable PoolShutdownRecord shutdownRecord,
+      @Nullable Map<ThinDeviceId, ThinDeviceDetails> details,
+      Set<ThinDeviceId> named,
+      Predicate<ThinDeviceId> deleted) {}
 
   /// The statistics of a subtree.
   ///
@@ -107,7 +107,7 @@ final class MetadataRootFinder {
   private final int blocks;
   private final BTreeNodeReader scanner;
   private final MappingTreeReader reader;
-  private final DeviceTreeReader trees;
+  private final ThinDeviceTreeReader trees;
   private final DataHoleMap holes;
   private final PoolProgressMonitor progress;
 
@@ -123,7 +123,7 @@ final class MetadataRootFinder {
     this.blocks = (int) PoolMetadata.usableBlocks(device);
     this.scanner = new BTreeNodeReader(device, blocks);
     this.reader = new MappingTreeReader(device, blocks);
-    this.trees = new DeviceTreeReader(device, blocks);
+    this.trees = new ThinDeviceTreeReader(device, blocks);
     this.holes = holes;
     this.progress = progress;
     this.summaries = new SubtreeSummary[blocks];
@@ -160,7 +160,7 @@ final class MetadataRootFinder {
   private void classify(int block) {
     try {
       var kind = scanner.kindOf(block);
-      if (kind == BlockKind.BTREE_NODE) {
+      if (kind == MetadataBlockKind.BTREE_NODE) {
         var node = scanner.readAny(block);
         internal.set(block, !node.isLeaf());
         if (node.isLeaf() && node.entryCount() > 0) {
@@ -218,14 +218,14 @@ final class MetadataRootFinder {
   }
 
   /// Hashes device ids and mapping counts, to pair the two trees of a commit.
-  private static long fingerprint(long before, ThinId id, long mappedBlocks) {
+  private static long fingerprint(long before, ThinDeviceId id, long mappedBlocks) {
     long odd = 0x9E37_79B9_7F4A_7C15L;
     return Long.rotateLeft(((before + id.value() + 1) * odd + mappedBlocks) * odd, Integer.SIZE);
   }
 
   private RankedRoot evaluate(long root, CommitEvidence evidence) throws IOException {
     var listing = trees.roots(root);
-    var devices = new HashMap<ThinId, SubtreeSummary>();
+    var devices = new HashMap<ThinDeviceId, SubtreeSummary>();
     var all = SubtreeSummary.EMPTY;
     long fingerprint = 0;
     for (var device : listing.devices().entrySet()) {
@@ -266,7 +266,7 @@ final class MetadataRootFinder {
 
   /// Counts the devices that are missing, unexpected, or of a different size than the last commit
   /// recorded.
-  private static long conflicts(Map<ThinId, SubtreeSummary> devices, CommitEvidence evidence) {
+  private static long conflicts(Map<ThinDeviceId, SubtreeSummary> devices, CommitEvidence evidence) {
     var recorded = evidence.details();
     var expected = recorded == null ? evidence.named() : recorded.keySet();
     long conflicts = expected.stream().filter(id -> !devices.containsKey(id)).count();

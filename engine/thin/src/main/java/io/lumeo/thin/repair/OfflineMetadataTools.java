@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
-/// throws [StorageException.Busy] if it is already locked. See [MetadataRecovery] for repair and
+/// throws [StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair and
 /// restore.
 public final class OfflineMetadataTools {
   private OfflineMetadataTools() {}
@@ -18,11 +18,11 @@ public final class OfflineMetadataTools {
   ///
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if the metadata cannot be read or the check is canceled
-  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
+  public static PoolMetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
       throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
-      return new MetadataChecker(device, progress).run();
+      return new PoolMetadataChecker(device, progress).run();
     }
   }
 
@@ -30,9 +30,9 @@ public final class OfflineMetadataTools {
   /// locked.
   ///
   /// @throws IOException if the device cannot be read or the check is canceled
-  public static MetadataCheckReport check(BlockDevice metadata, PoolProgressMonitor progress)
+  public static PoolMetadataCheckReport check(BlockDevice metadata, PoolProgressMonitor progress)
       throws IOException {
-    return new MetadataChecker(metadata, progress).run();
+    return new PoolMetadataChecker(metadata, progress).run();
   }
 
   /// Runs a check and, if it finds no problem, clears the needs-check flag and rebuilds stale
@@ -40,16 +40,16 @@ public final class OfflineMetadataTools {
   ///
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if an I/O error occurs or the check is canceled
-  public static MetadataCheckReport clearNeedsCheck(PoolFiles files, PoolProgressMonitor progress)
+  public static PoolMetadataCheckReport clearNeedsCheck(PoolFiles files, PoolProgressMonitor progress)
       throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       device.lockExclusively();
-      var found = new MetadataChecker(device, progress).run();
+      var found = new PoolMetadataChecker(device, progress).run();
       if (!found.problems().isEmpty() || (!found.needsCheck() && found.staleHints() == 0)) {
         return found;
       }
       PoolMetadata.clearNeedsCheck(device);
-      return new MetadataChecker(device, progress).run();
+      return new PoolMetadataChecker(device, progress).run();
     }
   }
 
@@ -60,7 +60,7 @@ public final class OfflineMetadataTools {
       throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
-      new MetadataDumper(device, out, progress).run();
+      new PoolMetadataDumper(device, out, progress).run();
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.thin.volume;
 
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null
 public record ThinVolume(
     String name,
-    ThinId id,
+    ThinDeviceId id,
     long sizeBytes,
     Kind kind,
     @Nullable String origin,

@@ -14,10 +14,10 @@ import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceUsage;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.PoolMetadata;
-import io.lumeo.thin.repair.MetadataCheckReport;
+import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import java.io.Closeable;
 import java.io.IOException;
@@ -83,7 +83,7 @@ public final class ThinVolumeManager implements Closeable {
   }
 
   /// One snapshot of a batch. The origin is an id, so a concurrent rename does not affect it.
-  public record SnapshotRequest(String name, ThinId origin, Set<String> tags) {}
+  public record SnapshotRequest(String name, ThinDeviceId origin, Set<String> tags) {}
 
   private ThinVolumeManager(
       PoolFiles files,
@@ -493,7 +493,7 @@ public final class ThinVolumeManager implements Closeable {
   /// Returns the volume with this id.
   ///
   /// @throws StorageException.NotFound if the volume does not exist
-  public ThinVolume get(ThinId id) throws StorageException {
+  public ThinVolume get(ThinDeviceId id) throws StorageException {
     return registry.get(id);
   }
 
@@ -553,7 +553,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
   public ThinVolume createClone(
-      String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes) throws IOException {
+      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes) throws IOException {
     return creator.createClone(name, origin, tags, quotaBytes);
   }
 
@@ -561,7 +561,7 @@ public final class ThinVolumeManager implements Closeable {
   /// return, including all earlier writes.
   ///
   /// @throws StorageException.Busy if the volume is open
-  public ThinVolume freeze(ThinId id) throws IOException {
+  public ThinVolume freeze(ThinDeviceId id) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
       var volume = registry.requireVolume(id);
@@ -588,7 +588,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws StorageException.Busy if it is open
-  public void delete(ThinId id, PoolProgressMonitor progress) throws IOException {
+  public void delete(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     deleter.delete(id, progress);
   }
 
@@ -613,7 +613,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if either does not exist
   /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
-  public ThinVolume rollback(ThinId volumeId, ThinId snapshotId) throws IOException {
+  public ThinVolume rollback(ThinDeviceId volumeId, ThinDeviceId snapshotId) throws IOException {
     return rollback.rollback(volumeId, snapshotId);
   }
 
@@ -632,7 +632,7 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws StorageException.InvalidArgument if the size is invalid or the volume is a snapshot
   /// @throws StorageException.Busy on a concurrent resize or rollback
-  public ThinVolume resize(ThinId id, long sizeBytes) throws IOException {
+  public ThinVolume resize(ThinDeviceId id, long sizeBytes) throws IOException {
     return resizer.resize(id, sizeBytes);
   }
 
@@ -640,7 +640,7 @@ public final class ThinVolumeManager implements Closeable {
   /// shrink it after a concurrent one.
   ///
   /// @throws StorageException.Busy if the size differs
-  public ThinVolume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
+  public ThinVolume resize(ThinDeviceId id, long fromBytes, long sizeBytes) throws IOException {
     return resizer.resize(id, fromBytes, sizeBytes);
   }
 
@@ -657,7 +657,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws StorageException.AlreadyExists if the new name is taken
-  public ThinVolume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+  public ThinVolume relabel(ThinDeviceId id, String newName, Set<String> tags) throws IOException {
     return registry.relabel(id, newName, tags);
   }
 
@@ -681,7 +681,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws StorageException.InvalidArgument if the quota is negative
-  public ThinVolume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
+  public ThinVolume setQuota(ThinDeviceId id, @Nullable Long quotaBytes) throws IOException {
     return registry.setQuota(id, quotaBytes);
   }
 
@@ -728,7 +728,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws IOException if the scan fails or is canceled
-  public ThinDeviceUsage usage(ThinId id, PoolProgressMonitor progress) throws IOException {
+  public ThinDeviceUsage usage(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     return pool.usage(id, progress);
   }
 
@@ -774,7 +774,7 @@ public final class ThinVolumeManager implements Closeable {
   ///
   /// @throws StorageException.NotFound if the volume does not exist
   /// @throws StorageException.ReadOnly if it is a snapshot or the pool is read-only
-  public long trimZeroes(ThinId id, PoolProgressMonitor progress) throws IOException {
+  public long trimZeroes(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     try (var device = open(id)) {
       return device.trimZeroes(progress);
     }
@@ -793,7 +793,7 @@ public final class ThinVolumeManager implements Closeable {
   /// Like [#open(String)], by id.
   ///
   /// @throws StorageException.NotFound if the volume or its external origin does not exist
-  public ThinDevice open(ThinId id) throws IOException {
+  public ThinDevice open(ThinDeviceId id) throws IOException {
     return registry.open(id);
   }
 
@@ -802,7 +802,7 @@ public final class ThinVolumeManager implements Closeable {
   /// Checks the structure and the metadata and data reference counts of a closed pool.
   ///
   /// @throws StorageException.Busy if the pool is open
-  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
+  public static PoolMetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
       throws IOException {
     return OfflineMetadataTools.check(files, progress);
   }

@@ -5,8 +5,8 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.ShutdownRecord;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.PoolShutdownRecord;
+import io.lumeo.thin.ThinDeviceId;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -64,7 +64,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Opening writes nothing; the first change repairs the file.
 ///
-/// The last line may be `closed` with a [ShutdownRecord]. It is not part of the journal: the next
+/// The last line may be `closed` with a [PoolShutdownRecord]. It is not part of the journal: the next
 /// change or commit truncates it.
 ///
 /// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and
@@ -97,7 +97,7 @@ public final class VolumeCatalog implements Closeable {
   ///   its id outside Lumeo
   /// @param originId the id of the device it was created from, even if since deleted, or null
   public record Entry(
-      ThinVolume volume, long transactionId, int creationTime, @Nullable ThinId originId) {
+      ThinVolume volume, long transactionId, int creationTime, @Nullable ThinDeviceId originId) {
     /// Returns whether this device was created from `origin`, and not from an older device with the
     /// same name or id. Every snapshot advances the clock, so its creation time is later than its
     /// origin's.
@@ -119,23 +119,23 @@ public final class VolumeCatalog implements Closeable {
   public record PendingRollback(Entry entry, int snapshotTime) {}
 
   private final Path file;
-  private final Map<ThinId, Entry> entries = new LinkedHashMap<>();
+  private final Map<ThinDeviceId, Entry> entries = new LinkedHashMap<>();
 
   /// Rollbacks whose outcome is not yet recorded.
-  private final Map<ThinId, PendingRollback> rollbacks = new LinkedHashMap<>();
+  private final Map<ThinDeviceId, PendingRollback> rollbacks = new LinkedHashMap<>();
 
   /// Devices that users have deleted but that still exist in the pool.
-  private final Set<ThinId> deletions = new LinkedHashSet<>();
+  private final Set<ThinDeviceId> deletions = new LinkedHashSet<>();
 
   /// Devices whose entries were dropped, according to the file as loaded.
-  private final Set<ThinId> dropped = new HashSet<>();
+  private final Set<ThinDeviceId> dropped = new HashSet<>();
 
   /// Whether the file, as loaded, contained every change since the pool was created.
   private boolean hasFullHistory;
 
   /// The shutdown record that may follow [#end] in the file. Guarded by `this`, as is the next
   /// field.
-  private @Nullable ShutdownRecord shutdownRecord;
+  private @Nullable PoolShutdownRecord shutdownRecord;
 
   /// Whether the catalog or metadata has changed since the open or the last shutdown record.
   private boolean shutdownRecordDue;
@@ -302,7 +302,7 @@ public final class VolumeCatalog implements Closeable {
         apply(entry);
       }
       case "drop" -> {
-        var id = new ThinId(Integer.parseInt(record.substring(space + 1)));
+        var id = new ThinDeviceId(Integer.parseInt(record.substring(space + 1)));
         if (entries.containsKey(id)) {
           dropped.add(id);
         } else {
@@ -311,7 +311,7 @@ public final class VolumeCatalog implements Closeable {
         remove(id);
       }
       case SHUTDOWN_RECORD -> shutdownRecord = parseShutdownRecord(fields(record, space));
-      case "delete" -> deletions.add(new ThinId(Integer.parseInt(record.substring(space + 1))));
+      case "delete" -> deletions.add(new ThinDeviceId(Integer.parseInt(record.substring(space + 1))));
       case "rollback" -> {
         var fields = fields(record, space);
         apply(new PendingRollback(entry(fields), Integer.parseInt(required(fields, "at"))));
@@ -348,7 +348,7 @@ public final class VolumeCatalog implements Closeable {
     rollbacks.put(rollback.entry().volume().id(), rollback);
   }
 
-  private void remove(ThinId id) {
+  private void remove(ThinDeviceId id) {
     entries.remove(id);
     rollbacks.remove(id);
     deletions.remove(id);
@@ -360,7 +360,7 @@ public final class VolumeCatalog implements Closeable {
     return Collections.unmodifiableCollection(entries.values());
   }
 
-  public @Nullable Entry entry(ThinId id) {
+  public @Nullable Entry entry(ThinDeviceId id) {
     return entries.get(id);
   }
 
@@ -370,19 +370,19 @@ public final class VolumeCatalog implements Closeable {
   }
 
   /// Returns whether the device is recorded as being deleted.
-  public boolean isBeingDeleted(ThinId id) {
+  public boolean isBeingDeleted(ThinDeviceId id) {
     return deletions.contains(id);
   }
 
   /// Returns whether a device without an entry was deleted, rather than created by another program.
   /// Assumed to be true if the history was compacted. Used by repair.
-  public boolean countsAsDeleted(ThinId id) {
+  public boolean countsAsDeleted(ThinDeviceId id) {
     return dropped.contains(id) || (!hasFullHistory && !entries.isEmpty());
   }
 
   /// Returns the shutdown record, or null if it was removed. Other programs may have changed the
   /// pool since.
-  public synchronized @Nullable ShutdownRecord shutdownRecord() {
+  public synchronized @Nullable PoolShutdownRecord shutdownRecord() {
     return shutdownRecord;
   }
 
@@ -460,7 +460,7 @@ public final class VolumeCatalog implements Closeable {
     entries.put(entry.volume().id(), entry);
   }
 
-  void drop(Collection<ThinId> ids) throws IOException {
+  void drop(Collection<ThinDeviceId> ids) throws IOException {
     if (ids.isEmpty()) {
       return;
     }
@@ -483,7 +483,7 @@ public final class VolumeCatalog implements Closeable {
 
   /// Appends the shutdown record after the journal, when it [is due][#isShutdownRecordDue]. A torn
   /// record is ignored on load.
-  synchronized void writeShutdownRecord(ShutdownRecord closing) throws IOException {
+  synchronized void writeShutdownRecord(PoolShutdownRecord closing) throws IOException {
     shutdownRecordDue = false;
     shutdownRecord = closing;
     var bytes = line(format(closing)).getBytes(StandardCharsets.UTF_8);
@@ -724,7 +724,7 @@ public final class VolumeCatalog implements Closeable {
     return "rollback" + join(fields);
   }
 
-  private static String format(ShutdownRecord shutdownRecord) {
+  private static String format(PoolShutdownRecord shutdownRecord) {
     var checksums = new StringJoiner(",");
     new TreeMap<>(shutdownRecord.checksums())
         .forEach((block, checksum) -> checksums.add(block + ":" + Integer.toHexString(checksum)));
@@ -735,7 +735,7 @@ public final class VolumeCatalog implements Closeable {
     return SHUTDOWN_RECORD + join(fields);
   }
 
-  private static ShutdownRecord parseShutdownRecord(Map<String, String> fields) {
+  private static PoolShutdownRecord parseShutdownRecord(Map<String, String> fields) {
     var checksums = new HashMap<Long, Integer>();
     for (var pair : required(fields, "checksums").split(",", -1)) {
       int colon = pair.indexOf(':');
@@ -743,7 +743,7 @@ public final class VolumeCatalog implements Closeable {
           Long.parseLong(pair.substring(0, colon)),
           Integer.parseUnsignedInt(pair.substring(colon + 1), 16));
     }
-    return new ShutdownRecord(
+    return new PoolShutdownRecord(
         Long.parseLong(required(fields, "mapping-root")),
         Long.parseLong(required(fields, "details-root")),
         checksums);
@@ -775,7 +775,7 @@ public final class VolumeCatalog implements Closeable {
     var volume =
         new ThinVolume(
             required(fields, "name"),
-            new ThinId(Integer.parseInt(required(fields, "id"))),
+            new ThinDeviceId(Integer.parseInt(required(fields, "id"))),
             Long.parseLong(required(fields, "size")),
             ThinVolume.Kind.valueOf(required(fields, "kind")),
             fields.get("origin"),
@@ -788,7 +788,7 @@ public final class VolumeCatalog implements Closeable {
         volume,
         Long.parseLong(required(fields, "transaction")),
         Integer.parseInt(required(fields, "time")),
-        originId == null ? null : new ThinId(Integer.parseInt(originId)));
+        originId == null ? null : new ThinDeviceId(Integer.parseInt(originId)));
   }
 
   private static SortedSet<String> tags(@Nullable String joined) {

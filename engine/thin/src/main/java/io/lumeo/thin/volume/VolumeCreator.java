@@ -2,7 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolClock;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinPoolMessage;
 import java.io.IOException;
@@ -140,7 +140,7 @@ final class VolumeCreator {
     }
   }
 
-  ThinVolume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
+  ThinVolume createClone(String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
     VolumeValidator.checkQuota(quotaBytes);
     var request = new ThinVolumeManager.SnapshotRequest(name, origin, tags);

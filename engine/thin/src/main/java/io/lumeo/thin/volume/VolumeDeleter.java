@@ -3,7 +3,7 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 
@@ -22,7 +22,7 @@ final class VolumeDeleter {
     this.registry = registry;
   }
 
-  void delete(ThinId id, PoolProgressMonitor progress) throws IOException {
+  void delete(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     if (!deleteOrUnlink(id, progress)) {
       reclaim(id, progress);
     }
@@ -30,7 +30,7 @@ final class VolumeDeleter {
 
   /// Deletes a small volume in one update. For a large one, durably removes only the name and
   /// returns false.
-  private boolean deleteOrUnlink(ThinId id, PoolProgressMonitor progress) throws IOException {
+  private boolean deleteOrUnlink(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
     try (var _ = registry.lock()) {
       var volume = registry.requireVolume(id);
       ThinPool.reportProgress(progress, 0, 1, "deleting " + volume.name());
@@ -62,7 +62,7 @@ final class VolumeDeleter {
   }
 
   /// Returns whether freeing the device in one update would noticeably block other operations.
-  boolean isLarge(ThinId id) throws IOException {
+  boolean isLarge(ThinDeviceId id) throws IOException {
     return pool.details(id).mappedBlocks() > ThinDevice.UNMAP_STEP_BLOCKS;
   }
 
@@ -75,7 +75,7 @@ final class VolumeDeleter {
   }
 
   /// Returns false if work remains.
-  private boolean reclaim(ThinId id, PoolProgressMonitor progress) {
+  private boolean reclaim(ThinDeviceId id, PoolProgressMonitor progress) {
     try {
       if (pool.deleteIncrementally(id, progress)) {
         pool.commit();

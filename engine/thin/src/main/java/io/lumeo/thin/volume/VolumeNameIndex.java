@@ -2,7 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,28 +14,28 @@ import org.jspecify.annotations.Nullable;
 /// A two-way index of volume names and thin ids that also allocates ids. Every device has a name,
 /// except those being deleted. Not thread-safe: callers hold the lock of [VolumeRegistry].
 final class VolumeNameIndex {
-  private final Map<String, ThinId> ids = new HashMap<>();
-  private final Map<ThinId, String> names = new HashMap<>();
-  private final Set<ThinId> unlinked = new HashSet<>();
+  private final Map<String, ThinDeviceId> ids = new HashMap<>();
+  private final Map<ThinDeviceId, String> names = new HashMap<>();
+  private final Set<ThinDeviceId> unlinked = new HashSet<>();
   private int nextId;
 
-  void bind(String name, ThinId id) {
+  void bind(String name, ThinDeviceId id) {
     ids.put(name, id);
     names.put(id, name);
   }
 
   /// Removes the name but keeps the id in use.
-  void unlink(ThinId id) {
+  void unlink(ThinDeviceId id) {
     unbind(id);
     unlinked.add(id);
   }
 
   /// Returns whether the id is in use without a name.
-  boolean isUnlinked(ThinId id) {
+  boolean isUnlinked(ThinDeviceId id) {
     return unlinked.contains(id);
   }
 
-  void unbind(ThinId id) {
+  void unbind(ThinDeviceId id) {
     unlinked.remove(id);
     var name = names.remove(id);
     if (name != null) {
@@ -47,11 +47,11 @@ final class VolumeNameIndex {
     return ids.containsKey(name);
   }
 
-  boolean contains(ThinId id) {
+  boolean contains(ThinDeviceId id) {
     return names.containsKey(id);
   }
 
-  ThinId id(String name) throws StorageException {
+  ThinDeviceId id(String name) throws StorageException {
     var id = ids.get(name);
     if (id == null) {
       throw new StorageException.NotFound(
@@ -61,30 +61,30 @@ final class VolumeNameIndex {
     return id;
   }
 
-  @Nullable String name(ThinId id) {
+  @Nullable String name(ThinDeviceId id) {
     return names.get(id);
   }
 
   /// All ids, ascending.
-  List<ThinId> ids() {
+  List<ThinDeviceId> ids() {
     var all = new ArrayList<>(names.keySet());
     all.sort(null);
     return all;
   }
 
   /// Records that an id is or was in use.
-  void markUsed(ThinId id) {
+  void markUsed(ThinDeviceId id) {
     nextId = Math.max(nextId, id.value() + 1);
   }
 
   /// Allocates never-used ids or, once those are exhausted, the lowest free ones.
-  List<ThinId> allocateIds(int count) throws StorageException {
-    var free = new ArrayList<ThinId>(count);
-    while (free.size() < count && nextId <= ThinId.MAX) {
-      free.add(new ThinId(nextId++));
+  List<ThinDeviceId> allocateIds(int count) throws StorageException {
+    var free = new ArrayList<ThinDeviceId>(count);
+    while (free.size() < count && nextId <= ThinDeviceId.MAX) {
+      free.add(new ThinDeviceId(nextId++));
     }
-    for (int value = 0; free.size() < count && value <= ThinId.MAX; value++) {
-      var id = new ThinId(value);
+    for (int value = 0; free.size() < count && value <= ThinDeviceId.MAX; value++) {
+      var id = new ThinDeviceId(value);
       if (!names.containsKey(id) && !unlinked.contains(id) && !free.contains(id)) {
         free.add(id);
       }

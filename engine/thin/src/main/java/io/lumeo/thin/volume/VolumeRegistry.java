@@ -6,7 +6,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.Closeable;
 import java.io.IOException;
@@ -42,12 +42,12 @@ public final class VolumeRegistry implements Closeable {
   private final VolumeNameIndex names = new VolumeNameIndex();
 
   /// The cached sizes of devices created by other programs. Writes cannot map blocks beyond them.
-  private final Map<ThinId, Long> foreignSizes = new HashMap<>();
+  private final Map<ThinDeviceId, Long> foreignSizes = new HashMap<>();
 
   private final ExternalOriginCache externalOrigins = new ExternalOriginCache();
 
   /// Deleted devices that still hold blocks and are not currently being reclaimed.
-  private final Queue<ThinId> pendingDeletions = new ArrayDeque<>();
+  private final Queue<ThinDeviceId> pendingDeletions = new ArrayDeque<>();
 
   /// A held lock.
   interface LockGuard extends AutoCloseable {
@@ -75,11 +75,11 @@ public final class VolumeRegistry implements Closeable {
   }
 
   /// Queues a nameless device whose blocks are still to be freed.
-  void queueDeletion(ThinId id) {
+  void queueDeletion(ThinDeviceId id) {
     pendingDeletions.add(id);
   }
 
-  @Nullable ThinId pollDeletion() {
+  @Nullable ThinDeviceId pollDeletion() {
     try (var _ = lock()) {
       return pendingDeletions.poll();
     }
@@ -89,13 +89,13 @@ public final class VolumeRegistry implements Closeable {
   /// committed or another program deleted it. A read-only pool keeps them, because a repair may
   /// bring the device back.
   void reconcile() throws IOException {
-    var present = new HashMap<ThinId, ThinDeviceDetails>();
+    var present = new HashMap<ThinDeviceId, ThinDeviceDetails>();
     for (var details : pool.devices()) {
       present.put(details.id(), details);
       names.markUsed(details.id());
     }
     var resolved = resolve(present);
-    var stale = new ArrayList<ThinId>();
+    var stale = new ArrayList<ThinDeviceId>();
     var grown = new ArrayList<VolumeCatalog.Entry>();
     for (var entry : catalog.entries()) {
       var volume = entry.volume();
@@ -133,7 +133,7 @@ public final class VolumeRegistry implements Closeable {
     if (catalog.rollbacks().isEmpty()) {
       return;
     }
-    var present = new HashMap<ThinId, ThinDeviceDetails>();
+    var present = new HashMap<ThinDeviceId, ThinDeviceDetails>();
     for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
       present.put(id, pool.details(id));
@@ -142,7 +142,7 @@ public final class VolumeRegistry implements Closeable {
   }
 
   /// Determines the valid entry of each device with a pending rollback.
-  private List<VolumeCatalog.Entry> resolve(Map<ThinId, ThinDeviceDetails> present) {
+  private List<VolumeCatalog.Entry> resolve(Map<ThinDeviceId, ThinDeviceDetails> present) {
     var resolved = new ArrayList<VolumeCatalog.Entry>();
     for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
@@ -158,7 +158,7 @@ public final class VolumeRegistry implements Closeable {
     return resolved;
   }
 
-  private void unbind(ThinId id) {
+  private void unbind(ThinDeviceId id) {
     names.unbind(id);
     foreignSizes.remove(id);
   }
@@ -182,16 +182,16 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  ThinVolume get(ThinId id) throws StorageException {
+  ThinVolume get(ThinDeviceId id) throws StorageException {
     try (var _ = lock()) {
       return requireVolume(id);
     }
   }
 
-  /// As [#get(ThinId)], under the lock.
+  /// As [#get(ThinDeviceId)], under the lock.
   ///
   /// @throws StorageException.NotFound if it was deleted
-  ThinVolume requireVolume(ThinId id) throws StorageException {
+  ThinVolume requireVolume(ThinDeviceId id) throws StorageException {
     if (!names.contains(id)) {
       throw new StorageException.NotFound(
           "thin device %s was deleted concurrently".formatted(id),
@@ -200,7 +200,7 @@ public final class VolumeRegistry implements Closeable {
     return volume(id);
   }
 
-  ThinVolume volume(ThinId id) {
+  ThinVolume volume(ThinDeviceId id) {
     var entry = catalog.entry(id);
     return entry != null && entry.volume().name().equals(names.name(id))
         ? entry.volume()
@@ -209,7 +209,7 @@ public final class VolumeRegistry implements Closeable {
 
   /// Describes a device created by another program. Its size is the end of its mappings when first
   /// seen.
-  private ThinVolume foreignVolume(ThinId id) {
+  private ThinVolume foreignVolume(ThinDeviceId id) {
     return new ThinVolume(
         VolumeValidator.defaultName(id),
         id,
@@ -222,7 +222,7 @@ public final class VolumeRegistry implements Closeable {
         null);
   }
 
-  private long mappedSize(ThinId id) {
+  private long mappedSize(ThinDeviceId id) {
     try {
       return (pool.highestMappedBlock(id) + 1) * pool.dataBlockBytes();
     } catch (IOException e) {
@@ -254,7 +254,7 @@ public final class VolumeRegistry implements Closeable {
   }
 
   /// Removes the entry of a deleted device exactly once, because its id may soon be reused.
-  void removeDeleted(ThinId id) throws IOException {
+  void removeDeleted(ThinDeviceId id) throws IOException {
     try (var _ = lock()) {
       if (names.isUnlinked(id)) {
         remove(id);
@@ -262,7 +262,7 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  void remove(ThinId id) throws IOException {
+  void remove(ThinDeviceId id) throws IOException {
     var entry = catalog.entry(id);
     unbind(id);
     pendingDeletions.remove(id); // must not delete the id's next owner
@@ -305,7 +305,7 @@ public final class VolumeRegistry implements Closeable {
     return entry(volume, known == null ? null : known.originId());
   }
 
-  VolumeCatalog.Entry entry(ThinVolume volume, @Nullable ThinId originId) throws IOException {
+  VolumeCatalog.Entry entry(ThinVolume volume, @Nullable ThinDeviceId originId) throws IOException {
     var details = pool.details(volume.id());
     return new VolumeCatalog.Entry(
         volume, details.transactionId(), details.creationTime(), originId);
@@ -319,7 +319,7 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  ThinVolume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+  ThinVolume relabel(ThinDeviceId id, String newName, Set<String> tags) throws IOException {
     var sorted = VolumeValidator.validateTags(tags);
     try (var _ = lock()) {
       var before = requireVolume(id);
@@ -338,7 +338,7 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  ThinVolume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
+  ThinVolume setQuota(ThinDeviceId id, @Nullable Long quotaBytes) throws IOException {
     VolumeValidator.checkQuota(quotaBytes);
     try (var _ = lock()) {
       var before = requireVolume(id);
@@ -353,7 +353,7 @@ public final class VolumeRegistry implements Closeable {
     return quota == null ? Long.MAX_VALUE : quota / pool.dataBlockBytes();
   }
 
-  ThinDevice open(ThinId id) throws IOException {
+  ThinDevice open(ThinDeviceId id) throws IOException {
     try (var _ = lock()) {
       var volume = requireVolume(id);
       if (catalog.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {

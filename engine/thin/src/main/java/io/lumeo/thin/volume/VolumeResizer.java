@@ -2,7 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 
@@ -16,12 +16,12 @@ final class VolumeResizer {
     this.registry = registry;
   }
 
-  ThinVolume resize(ThinId id, long sizeBytes) throws IOException {
+  ThinVolume resize(ThinDeviceId id, long sizeBytes) throws IOException {
     VolumeValidator.checkSize(sizeBytes);
     return resize(requireResizable(id), sizeBytes);
   }
 
-  ThinVolume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
+  ThinVolume resize(ThinDeviceId id, long fromBytes, long sizeBytes) throws IOException {
     VolumeValidator.checkSize(sizeBytes);
     var before = requireResizable(id);
     if (before.sizeBytes() != fromBytes) {
@@ -36,7 +36,7 @@ final class VolumeResizer {
         : recordSize(before, sizeBytes);
   }
 
-  private ThinVolume requireResizable(ThinId id) throws IOException {
+  private ThinVolume requireResizable(ThinDeviceId id) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
       var volume = registry.requireVolume(id);

@@ -3,7 +3,7 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolClock;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.Collections;
@@ -32,7 +32,7 @@ final class VolumeRollback {
     this.deleter = deleter;
   }
 
-  ThinVolume rollback(ThinId volumeId, ThinId snapshotId) throws IOException {
+  ThinVolume rollback(ThinDeviceId volumeId, ThinDeviceId snapshotId) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
       var target = registry.requireVolume(volumeId);
@@ -58,7 +58,7 @@ final class VolumeRollback {
   /// Keeps the size and external origin consistent with the content across a power failure: the
   /// metadata shows which of the two entries applies.
   private void rollBackContent(
-      ThinVolume target, ThinVolume after, ThinId source, @Nullable BlockDevice externalOrigin)
+      ThinVolume target, ThinVolume after, ThinDeviceId source, @Nullable BlockDevice externalOrigin)
       throws IOException {
     if (registry.isIntact()) { // otherwise the pool rejects the rollback
       int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
@@ -85,7 +85,7 @@ final class VolumeRollback {
   }
 
   /// Creates the entry of a device that receives the volume's old content, only to be deleted.
-  private VolumeCatalog.Entry displacedEntry(ThinVolume target, ThinId id) {
+  private VolumeCatalog.Entry displacedEntry(ThinVolume target, ThinDeviceId id) {
     var status = pool.status();
     var volume =
         new ThinVolume(
@@ -104,7 +104,7 @@ final class VolumeRollback {
 
   /// Clears the pending rollback after a failure. If the commit failed, it may have taken effect
   /// nevertheless. The next open resolves that case, and also a failure to write the catalog here.
-  private void abortRollback(ThinVolume target, @Nullable ThinId displaced, Exception cause) {
+  private void abortRollback(ThinVolume target, @Nullable ThinDeviceId displaced, Exception cause) {
     try {
       if (registry.isIntact()) {
         registry.update(target, UnaryOperator.identity());

@@ -2,7 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.metadata.DataBlockSize;
 import java.util.Collections;
 import java.util.Set;
@@ -43,7 +43,7 @@ public final class VolumeValidator {
   }
 
   /// Returns the name of a device created by another program.
-  public static String defaultName(ThinId id) {
+  public static String defaultName(ThinDeviceId id) {
     return "thin-" + id;
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class MappingLincheckTest {
     var disk = new MemoryDevice(1 << 20);
     PoolMetadata.format(disk, 128, 1000);
     metadata = PoolMetadata.open(disk, 0, true);
-    var id = new ThinId(0);
+    var id = new ThinDeviceId(0);
     metadata.createThin(id);
     device = metadata.pin(id);
     for (int block = 0; block < 300; block++) {
@@ -67,7 +67,7 @@ public final class MappingLincheckTest {
   @Operation(nonParallelGroup = "metadata lock")
   public void snapshot() throws IOException {
     metadata.createSnapshots(
-        List.of(new ThinPool.SnapshotPair(new ThinId(nextSnapshot++), device.id)));
+        List.of(new ThinPool.SnapshotPair(new ThinDeviceId(nextSnapshot++), device.id)));
   }
 
   @Operation(nonParallelGroup = "metadata lock")

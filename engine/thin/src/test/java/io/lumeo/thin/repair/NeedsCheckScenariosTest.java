@@ -19,7 +19,7 @@ import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
@@ -61,7 +61,7 @@ class NeedsCheckScenariosTest {
         ThinPool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
       assertThat(again.status().mode()).isEqualTo(PoolMode.READ_ONLY);
       assertThat(again.status().needsCheck()).isTrue();
-      var device = again.openDevice(new ThinId(0), 8 * BLOCK, false, null);
+      var device = again.openDevice(new ThinDeviceId(0), 8 * BLOCK, false, null);
       assertHolds(device, 0, BLOCK, 1);
       assertThatThrownBy(() -> again.message("create_thin 5"))
           .isInstanceOf(StorageException.ReadOnly.class);
@@ -75,7 +75,7 @@ class NeedsCheckScenariosTest {
         ThinPool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
       assertThat(again.status().mode()).isEqualTo(PoolMode.WRITE);
       assertThat(again.status().needsCheck()).isFalse();
-      var device = again.openDevice(new ThinId(0), 8 * BLOCK, false, null);
+      var device = again.openDevice(new ThinDeviceId(0), 8 * BLOCK, false, null);
       device.write(4 * BLOCK, bytes(9, BLOCK));
       device.flush();
       assertHolds(device, 0, BLOCK, 1);
@@ -122,13 +122,13 @@ class NeedsCheckScenariosTest {
   void failedRollbackCommitLeavesContentAndSizeUnchanged() throws IOException {
     var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
-    scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+    scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
     device.write(0, bytes(7, BLOCK));
     device.flush();
     scenario.metadata.inject(once(Operation.FLUSH, _ -> true));
 
     assertThatThrownBy(
-            () -> scenario.pool().rollBack(new ThinId(0), new ThinId(1), null, 4 * BLOCK, null))
+            () -> scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(1), null, 4 * BLOCK, null))
         .isInstanceOf(DiskFailureException.class);
 
     assertThat(device.sizeBytes()).isEqualTo(8 * BLOCK);
@@ -175,7 +175,7 @@ class NeedsCheckScenariosTest {
       var scenario = new ThinPoolFixture(2048);
       try (var device = committed(scenario)) {
         for (int id = 1; id <= 300; id++) {
-          scenario.pool().createThin(new ThinId(id * 2));
+          scenario.pool().createThin(new ThinDeviceId(id * 2));
         }
         assertHolds(device, 0, BLOCK, 1);
       }
@@ -183,13 +183,13 @@ class NeedsCheckScenariosTest {
       var device = scenario.device(0, 8);
       scenario.metadata.inject(DiskFault.atNth(Operation.READ, n));
       try {
-        scenario.pool().createThin(new ThinId(301));
+        scenario.pool().createThin(new ThinDeviceId(301));
         scenario.metadata.inject(DiskFault.NONE);
         break;
       } catch (IOException e) {
         assertThat(e).hasMessageContaining("injected error");
       }
-      assertThat(scenario.pool().exists(new ThinId(301))).isFalse();
+      assertThat(scenario.pool().exists(new ThinDeviceId(301))).isFalse();
       assertHolds(device, 0, BLOCK, 1);
       if (scenario.pool().status().mode() == PoolMode.WRITE) {
         scenario.pool().close();
@@ -247,7 +247,7 @@ class NeedsCheckScenariosTest {
   void poolThatNeedsACheckAllowsOnlyOverwrites() throws IOException {
     var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
-    scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+    scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
     device.write(0, bytes(1, BLOCK));
     scenario.pool().commit();
     device.write(2 * BLOCK, bytes(3, BLOCK));
@@ -282,9 +282,9 @@ class NeedsCheckScenariosTest {
   void nothingIsOverwrittenWhileTheLastCommitIsUncertain() throws IOException {
     var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
-    scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
+    scenario.pool().createSnapshot(new ThinDeviceId(1), new ThinDeviceId(0));
     scenario.pool().commit();
-    scenario.pool().delete(new ThinId(1));
+    scenario.pool().delete(new ThinDeviceId(1));
     int[] flushes = {0};
     scenario.metadata.inject((operation, _, _) -> {
       if (operation == Operation.FLUSH && ++flushes[0] > 1) {
@@ -304,8 +304,8 @@ class NeedsCheckScenariosTest {
               scenario.data.copy(),
               PoolOptions.DEFAULT,
               scenario.clock);
-      if (pool.exists(new ThinId(1))) {
-        assertHolds(pool.openDevice(new ThinId(1), BLOCK, true, null), 0, BLOCK, 1);
+      if (pool.exists(new ThinDeviceId(1))) {
+        assertHolds(pool.openDevice(new ThinDeviceId(1), BLOCK, true, null), 0, BLOCK, 1);
       }
     }
   }
@@ -343,7 +343,7 @@ class NeedsCheckScenariosTest {
       var metadata = PoolMetadata.open(scenario.metadata, 1 << 20, true);
       metadata.setNeedsCheck(true);
       metadata.seal().write();
-      var report = new MetadataChecker(scenario.metadata, PoolProgressMonitor.NONE).run();
+      var report = new PoolMetadataChecker(scenario.metadata, PoolProgressMonitor.NONE).run();
       assertThat(report.needsCheck()).isTrue();
       assertThat(report.problems()).isEmpty();
       assertThat(report.isClean()).isFalse();
@@ -364,7 +364,7 @@ class NeedsCheckScenariosTest {
     assertThatThrownBy(device::flush).isInstanceOf(IOException.class);
     assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.FAIL);
     assertThat(scenario.pool().statusLine()).isEqualTo("Fail");
-    assertThat(scenario.pool().thinStatusLine(new ThinId(0))).isEqualTo("Fail");
+    assertThat(scenario.pool().thinStatusLine(new ThinDeviceId(0))).isEqualTo("Fail");
     for (var refused :
         new BackgroundTask.Work[] {
           () -> ThinPoolFixture.read(device),

@@ -9,7 +9,7 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -83,17 +83,17 @@ public final class ThinPoolFixture implements AutoCloseable {
 
   /// Creates a thin device of `blocks` blocks and opens it.
   public ThinDevice create(int id, long blocks) throws IOException {
-    pool.createThin(new ThinId(id));
+    pool.createThin(new ThinDeviceId(id));
     return device(id, blocks);
   }
 
   public ThinDevice device(int id, long blocks) throws IOException {
-    return pool.openDevice(new ThinId(id), blocks * blockBytes, false, null);
+    return pool.openDevice(new ThinDeviceId(id), blocks * blockBytes, false, null);
   }
 
   /// Snapshots a device and opens the snapshot.
   public ThinDevice snapshot(int id, int origin, long blocks) throws IOException {
-    pool.createSnapshot(new ThinId(id), new ThinId(origin));
+    pool.createSnapshot(new ThinDeviceId(id), new ThinDeviceId(origin));
     return device(id, blocks);
   }
 
@@ -117,7 +117,7 @@ public final class ThinPoolFixture implements AutoCloseable {
   }
 
   public static void checkConsistent(BlockDevice metadata) throws IOException {
-    assertThat(new MetadataChecker(metadata, PoolProgressMonitor.NONE).run().problems()).isEmpty();
+    assertThat(new PoolMetadataChecker(metadata, PoolProgressMonitor.NONE).run().problems()).isEmpty();
   }
 
   /// Closes the pool, and checks that it is consistent and reopens.

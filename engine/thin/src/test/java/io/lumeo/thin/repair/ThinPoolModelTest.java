@@ -51,7 +51,7 @@ public class ThinPoolModelTest {
   }
 
   public static void assertConsistent(io.lumeo.block.BlockDevice metadata) throws IOException {
-    var report = new MetadataChecker(metadata, PoolProgressMonitor.NONE).run();
+    var report = new PoolMetadataChecker(metadata, PoolProgressMonitor.NONE).run();
     assertThat(report.problems()).isEmpty();
     assertThat(report.staleHints()).isZero();
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +70,7 @@ class TransactionIdScenariosTest {
       scenario.pool().close();
 
       var dump = new ByteArrayOutputStream();
-      new MetadataDumper(scenario.metadata, dump, PoolProgressMonitor.NONE).run();
+      new PoolMetadataDumper(scenario.metadata, dump, PoolProgressMonitor.NONE).run();
       assertThat(dump.toString(StandardCharsets.US_ASCII))
           .contains(" transaction=\"7\"")
           .contains("dev_id=\"0\" mapped_blocks=\"0\" transaction=\"18446744073709551615\"");
@@ -85,8 +85,8 @@ class TransactionIdScenariosTest {
       scenario.pool().message("create_snap 1 0");
       assertThat(scenario.reopen().devices())
           .containsExactly(
-              new ThinDeviceDetails(new ThinId(0), 0, 0, 0, 1),
-              new ThinDeviceDetails(new ThinId(1), 0, 4, 1, 1));
+              new ThinDeviceDetails(new ThinDeviceId(0), 0, 0, 0, 1),
+              new ThinDeviceDetails(new ThinDeviceId(1), 0, 4, 1, 1));
     }
   }
 }

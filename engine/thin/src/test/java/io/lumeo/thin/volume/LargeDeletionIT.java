@@ -11,7 +11,7 @@ import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -146,7 +146,7 @@ class LargeDeletionIT {
     assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
   }
 
-  private @Nullable Void takeNumber(ThinId id) {
+  private @Nullable Void takeNumber(ThinDeviceId id) {
     while (true) {
       try {
         volumes.message("create_thin " + id);

@@ -16,7 +16,7 @@ import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.SnapshotClockTest;
 import io.lumeo.thin.ThinDeviceUsage;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import java.io.IOException;
@@ -244,7 +244,7 @@ class ThinVolumeManagerTest {
     assertThatThrownBy(() -> volumes.setTags("v", Set.of("good", tag)))
         .isInstanceOf(StorageException.InvalidArgument.class);
     assertThat(volumes.get("v").tags()).isEmpty();
-    assertThat(volume("next", MIB).id()).isEqualTo(new ThinId(1));
+    assertThat(volume("next", MIB).id()).isEqualTo(new ThinDeviceId(1));
   }
 
   @Test
@@ -572,7 +572,7 @@ class ThinVolumeManagerTest {
     for (var wrong :
         List.of(
             new ThinVolumeManager.SnapshotRequest("sa", volumes.get("a").id(), Set.of()),
-            new ThinVolumeManager.SnapshotRequest("sc", new ThinId(999), Set.of()),
+            new ThinVolumeManager.SnapshotRequest("sc", new ThinDeviceId(999), Set.of()),
             new ThinVolumeManager.SnapshotRequest("-", volumes.get("a").id(), Set.of()),
             new ThinVolumeManager.SnapshotRequest("sc", volumes.get("a").id(), Set.of("not a tag")),
             new ThinVolumeManager.SnapshotRequest("sd", volumes.get("b").id(), Set.of()))) {
@@ -688,10 +688,10 @@ class ThinVolumeManagerTest {
     write("mine", 0, 512, 1);
 
     kernel(pool -> {
-      pool.delete(new ThinId(1));
-      pool.createThin(new ThinId(77));
-      pool.createSnapshot(new ThinId(5), new ThinId(0));
-      try (var device = pool.openDevice(new ThinId(77), MIB, false, null)) {
+      pool.delete(new ThinDeviceId(1));
+      pool.createThin(new ThinDeviceId(77));
+      pool.createSnapshot(new ThinDeviceId(5), new ThinDeviceId(0));
+      try (var device = pool.openDevice(new ThinDeviceId(77), MIB, false, null)) {
         device.write(3 * BLOCK, filled(512, 7));
       }
     });
@@ -701,14 +701,14 @@ class ThinVolumeManagerTest {
     assertThat(volumes.get("thin-77").createdAt()).isNull();
     assertThat(byteAt("thin-77", 3 * BLOCK)).isEqualTo(7);
     assertThat(byteAt("thin-5", 0)).isEqualTo(1);
-    assertThat(volume("next", MIB).id()).isEqualTo(new ThinId(78));
+    assertThat(volume("next", MIB).id()).isEqualTo(new ThinDeviceId(78));
 
     volumes.rename("thin-77", "named");
     volumes.setTags("thin-5", Set.of("kept"));
     reopen();
     assertThat(names()).containsExactly("mine", "thin-5", "named", "next");
     assertThat(volumes.get("thin-5").tags()).containsExactly("kept");
-    kernel(pool -> pool.delete(new ThinId(77)));
+    kernel(pool -> pool.delete(new ThinDeviceId(77)));
     assertThat(names()).containsExactly("mine", "thin-5", "next");
   }
 
@@ -718,8 +718,8 @@ class ThinVolumeManagerTest {
     snapshot("s", "v");
 
     kernel(pool -> {
-      pool.delete(new ThinId(0));
-      pool.createThin(new ThinId(0));
+      pool.delete(new ThinDeviceId(0));
+      pool.createThin(new ThinDeviceId(0));
     });
 
     assertThat(names()).containsExactly("thin-0", "s");
@@ -731,8 +731,8 @@ class ThinVolumeManagerTest {
   @Test
   void aForeignDeviceKeepsItsSizeOnceItWasOpened() throws IOException {
     kernel(pool -> {
-      pool.createThin(new ThinId(3));
-      try (var device = pool.openDevice(new ThinId(3), MIB, false, null)) {
+      pool.createThin(new ThinDeviceId(3));
+      try (var device = pool.openDevice(new ThinDeviceId(3), MIB, false, null)) {
         device.write(0, filled(MIB, 1));
       }
     });
@@ -744,7 +744,7 @@ class ThinVolumeManagerTest {
 
     assertThat(volumes.get("thin-3").sizeBytes()).isEqualTo(MIB);
     kernel(pool -> {
-      try (var device = pool.openDevice(new ThinId(3), 2 * MIB, false, null)) {
+      try (var device = pool.openDevice(new ThinDeviceId(3), 2 * MIB, false, null)) {
         device.write(2 * MIB - 512, filled(512, 1));
       }
     });
@@ -789,16 +789,16 @@ class ThinVolumeManagerTest {
   void idsAreReusedOnlyWhenExhausted() throws IOException {
     volume("v", MIB);
     volumes.delete("v", PoolProgressMonitor.NONE);
-    assertThat(volume("v", MIB).id()).isEqualTo(new ThinId(1));
+    assertThat(volume("v", MIB).id()).isEqualTo(new ThinDeviceId(1));
 
-    kernel(pool -> pool.createThin(new ThinId(ThinId.MAX)));
+    kernel(pool -> pool.createThin(new ThinDeviceId(ThinDeviceId.MAX)));
 
     var made =
         volumes.createSnapshots(
             List.of(
                 new ThinVolumeManager.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
                 new ThinVolumeManager.SnapshotRequest("b", volumes.get("v").id(), Set.of())));
-    assertThat(made).extracting(ThinVolume::id).containsExactly(new ThinId(0), new ThinId(2));
+    assertThat(made).extracting(ThinVolume::id).containsExactly(new ThinDeviceId(0), new ThinDeviceId(2));
   }
 
   // The pool

@@ -9,8 +9,8 @@ import io.lumeo.testing.TestRepetitions;
 import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.ShutdownRecord;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.PoolShutdownRecord;
+import io.lumeo.thin.ThinDeviceId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ class VolumeCatalogTest {
     return new VolumeCatalog.Entry(
         new ThinVolume(
             name,
-            new ThinId(id),
+            new ThinDeviceId(id),
             512L * (id + 1),
             KINDS.get(id % 3),
             id % 2 == 0 ? null : "origin" + id,
@@ -58,11 +58,11 @@ class VolumeCatalogTest {
             id % 7 == 0 ? "/a path/with=%20+ü\nand more" : null),
         id,
         id + 3,
-        id % 2 == 0 ? null : new ThinId(id / 2));
+        id % 2 == 0 ? null : new ThinDeviceId(id / 2));
   }
 
-  private static Map<ThinId, VolumeCatalog.Entry> content(VolumeCatalog catalog) {
-    var content = new HashMap<ThinId, VolumeCatalog.Entry>();
+  private static Map<ThinDeviceId, VolumeCatalog.Entry> content(VolumeCatalog catalog) {
+    var content = new HashMap<ThinDeviceId, VolumeCatalog.Entry>();
     catalog.entries().forEach(entry -> content.put(entry.volume().id(), entry));
     return content;
   }
@@ -145,12 +145,12 @@ class VolumeCatalogTest {
   /// A random history; then the power is cut after every byte.
   @SeededTest(seeds = 1, nightly = 3)
   void truncationAtAnyByteYieldsAnEarlierState(Random random) throws IOException {
-    var states = new TreeMap<Long, Map<ThinId, VolumeCatalog.Entry>>();
+    var states = new TreeMap<Long, Map<ThinDeviceId, VolumeCatalog.Entry>>();
     try (var catalog = open()) {
       for (int step = 0; step < TestRepetitions.of(12, 60); step++) {
         int id = random.nextInt(12);
         switch (random.nextInt(4)) {
-          case 0 -> catalog.drop(List.of(new ThinId(id)));
+          case 0 -> catalog.drop(List.of(new ThinDeviceId(id)));
           case 1 -> catalog.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(id));
           default -> catalog.put(List.of(entry(id, "v" + step)));
         }
@@ -162,7 +162,7 @@ class VolumeCatalogTest {
     for (int length = 0; length <= whole.length; length++) {
       Files.write(file, Arrays.copyOf(whole, length));
       var before = states.floorEntry((long) length);
-      Map<ThinId, VolumeCatalog.Entry> expected = before == null ? Map.of() : before.getValue();
+      Map<ThinDeviceId, VolumeCatalog.Entry> expected = before == null ? Map.of() : before.getValue();
       try (var catalog = open()) {
         assertThat(content(catalog)).as("cut at %d", length).isEqualTo(expected);
         catalog.put(List.of(added));
@@ -263,7 +263,7 @@ class VolumeCatalogTest {
         for (int i = 0; i < 300; i++) {
           catalog.put(List.of(entry(i % 3, "v" + i)));
         }
-        catalog.drop(List.of(new ThinId(0), new ThinId(1)));
+        catalog.drop(List.of(new ThinDeviceId(0), new ThinDeviceId(1)));
         catalog.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(round));
         changes += 303;
         assertThat(catalog.changeCount()).isEqualTo(changes);
@@ -274,7 +274,7 @@ class VolumeCatalogTest {
 
   @Test
   void shutdownRecordIsNotCountedAndIsTruncatedByTheNextChange() throws IOException {
-    var note = new ShutdownRecord(5, 6, Map.of(5L, -1, 6L, 7));
+    var note = new PoolShutdownRecord(5, 6, Map.of(5L, -1, 6L, 7));
     String journal;
     try (var catalog = open()) {
       catalog.put(List.of(entry(1, "v")));
@@ -292,7 +292,7 @@ class VolumeCatalogTest {
       catalog.writeShutdownRecord(note);
     }
     try (var catalog = open()) {
-      catalog.drop(List.of(new ThinId(1)));
+      catalog.drop(List.of(new ThinDeviceId(1)));
       catalog.removeShutdownRecord();
       assertThat(file).content().isEqualTo(journal + line("drop 1"));
     }
@@ -308,15 +308,15 @@ class VolumeCatalogTest {
   void unknownDeviceCountsAsDeletedAfterCompaction() throws IOException {
     try (var catalog = open()) {
       catalog.put(List.of(entry(1, "v"), entry(2, "w")));
-      catalog.drop(List.of(new ThinId(2)));
+      catalog.drop(List.of(new ThinDeviceId(2)));
     }
     try (var catalog = open()) {
-      assertThat(catalog.countsAsDeleted(new ThinId(2))).isTrue();
-      assertThat(catalog.countsAsDeleted(new ThinId(3))).isFalse();
+      assertThat(catalog.countsAsDeleted(new ThinDeviceId(2))).isTrue();
+      assertThat(catalog.countsAsDeleted(new ThinDeviceId(3))).isFalse();
       catalog.put(Collections.nCopies(300, entry(1, "v")));
     }
     try (var catalog = open()) {
-      assertThat(catalog.countsAsDeleted(new ThinId(2))).isTrue();
+      assertThat(catalog.countsAsDeleted(new ThinDeviceId(2))).isTrue();
     }
   }
 
@@ -332,7 +332,7 @@ class VolumeCatalogTest {
     }
     try (var catalog = open()) {
       assertThat(catalog.rollbacks()).containsExactly(rollback);
-      assertThat(catalog.entry(new ThinId(1))).isEqualTo(entry(1, "before"));
+      assertThat(catalog.entry(new ThinDeviceId(1))).isEqualTo(entry(1, "before"));
       assertThat(catalog.changeCount()).isEqualTo(602);
 
       catalog.put(List.of(entry(1, "after")));
@@ -340,13 +340,13 @@ class VolumeCatalogTest {
     }
     try (var catalog = open()) {
       assertThat(catalog.rollbacks()).isEmpty();
-      assertThat(catalog.entry(new ThinId(1))).isEqualTo(entry(1, "after"));
+      assertThat(catalog.entry(new ThinDeviceId(1))).isEqualTo(entry(1, "after"));
     }
   }
 
   @Test
   void aDeletionIsKnownUntilItsDeviceIsDropped() throws IOException {
-    var id = new ThinId(1);
+    var id = new ThinDeviceId(1);
     try (var catalog = open()) {
       catalog.put(List.of(entry(1, "v"), entry(2, "other")));
       catalog.beginDeletion(entry(1, "v"));
@@ -356,7 +356,7 @@ class VolumeCatalogTest {
     }
     try (var catalog = open()) {
       assertThat(catalog.isBeingDeleted(id)).isTrue();
-      assertThat(catalog.isBeingDeleted(new ThinId(2))).isFalse();
+      assertThat(catalog.isBeingDeleted(new ThinDeviceId(2))).isFalse();
       assertThat(catalog.changeCount()).isEqualTo(603);
       catalog.drop(List.of(id));
     }

@@ -51,7 +51,7 @@ public final class NbdClient implements BlockDevice {
   private final SocketChannel channel;
   private final SocketAddress address;
   private final String exportName;
-  private final NegotiatedParameters negotiated;
+  private final NbdNegotiatedParameters negotiated;
   private final Map<Long, PendingNbdRequest> pending = new ConcurrentHashMap<>();
   private final AtomicLong cookies = new AtomicLong();
   private final ReentrantLock sendLock = new ReentrantLock();
@@ -64,7 +64,7 @@ public final class NbdClient implements BlockDevice {
       SocketChannel channel,
       SocketAddress address,
       String exportName,
-      NegotiatedParameters negotiated) {
+      NbdNegotiatedParameters negotiated) {
     this.channel = channel;
     this.address = address;
     this.exportName = exportName;

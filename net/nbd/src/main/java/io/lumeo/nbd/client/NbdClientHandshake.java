@@ -28,7 +28,7 @@ final class NbdClientHandshake {
   }
 
   /// Selects an export, enabling every supported feature that the server offers.
-  static NegotiatedParameters negotiate(SocketChannel channel, String exportName)
+  static NbdNegotiatedParameters negotiate(SocketChannel channel, String exportName)
       throws IOException {
     var handshake = new NbdClientHandshake(channel);
     handshake.exchangeFlags();
@@ -76,7 +76,7 @@ final class NbdClientHandshake {
     write(ByteBuffer.allocate(Integer.BYTES).putInt(flags & 3).flip());
   }
 
-  private NegotiatedParameters negotiate(String exportName) throws IOException {
+  private NbdNegotiatedParameters negotiate(String exportName) throws IOException {
     boolean structured = tryOption(NbdProtocol.OPT_STRUCTURED_REPLY, new byte[0]);
     // Only Lumeo's context distinguishes shared from exclusive data.
     boolean allocation =
@@ -93,7 +93,7 @@ final class NbdClientHandshake {
           "export \"%s\" requires blocks of %d bytes; export it with a minimum block size of 1"
               .formatted(exportName, collected.minimumBytes));
     }
-    return new NegotiatedParameters(
+    return new NbdNegotiatedParameters(
         collected.sizeBytes,
         collected.flags,
         collected.preferredBytes,

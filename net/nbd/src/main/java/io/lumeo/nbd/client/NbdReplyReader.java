@@ -7,8 +7,8 @@ import static io.lumeo.nbd.protocol.NbdProtocol.U64;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
-import io.lumeo.nbd.protocol.SimpleReplyLayout;
+import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdSimpleReplyLayout;
 import io.lumeo.nbd.server.NativeBuffer;
 import java.io.EOFException;
 import java.io.IOException;
@@ -52,8 +52,8 @@ final class NbdReplyReader {
     fill(Integer.BYTES);
     int magic = buffer.segment().get(U32, position);
     switch (magic) {
-      case SimpleReplyLayout.MAGIC -> readSimpleReply();
-      case ReplyChunkLayout.MAGIC -> readChunk();
+      case NbdSimpleReplyLayout.MAGIC -> readSimpleReply();
+      case NbdReplyChunkLayout.MAGIC -> readChunk();
       default ->
           throw new IOException(
               "the NBD server sent an invalid reply magic 0x%08x".formatted(magic));
@@ -61,10 +61,10 @@ final class NbdReplyReader {
   }
 
   private void readSimpleReply() throws IOException {
-    fill(SimpleReplyLayout.BYTES);
-    int error = SimpleReplyLayout.error(buffer.segment(), position);
-    long cookie = SimpleReplyLayout.cookie(buffer.segment(), position);
-    position += SimpleReplyLayout.BYTES;
+    fill(NbdSimpleReplyLayout.BYTES);
+    int error = NbdSimpleReplyLayout.error(buffer.segment(), position);
+    long cookie = NbdSimpleReplyLayout.cookie(buffer.segment(), position);
+    position += NbdSimpleReplyLayout.BYTES;
     var call = call(cookie);
     if (error != 0) {
       call.fail(NbdError.toException(error, call.toString()));
@@ -75,12 +75,12 @@ final class NbdReplyReader {
   }
 
   private void readChunk() throws IOException {
-    fill(ReplyChunkLayout.BYTES);
-    int flags = ReplyChunkLayout.flags(buffer.segment(), position);
-    int type = ReplyChunkLayout.type(buffer.segment(), position);
-    long cookie = ReplyChunkLayout.cookie(buffer.segment(), position);
-    long lengthBytes = ReplyChunkLayout.lengthBytes(buffer.segment(), position);
-    position += ReplyChunkLayout.BYTES;
+    fill(NbdReplyChunkLayout.BYTES);
+    int flags = NbdReplyChunkLayout.flags(buffer.segment(), position);
+    int type = NbdReplyChunkLayout.type(buffer.segment(), position);
+    long cookie = NbdReplyChunkLayout.cookie(buffer.segment(), position);
+    long lengthBytes = NbdReplyChunkLayout.lengthBytes(buffer.segment(), position);
+    position += NbdReplyChunkLayout.BYTES;
     var call = call(cookie);
     switch (type) {
       case NbdProtocol.CHUNK_NONE -> require(lengthBytes == 0, type, lengthBytes);

@@ -4,7 +4,7 @@ import static io.lumeo.nbd.protocol.NbdProtocol.U32;
 
 import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.nbd.protocol.NbdProtocol;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -44,19 +44,19 @@ final class BlockStatusReply {
 
   /// The length of the whole reply.
   int replyBytes() {
-    return ReplyChunkLayout.BYTES + Integer.BYTES + count * DESCRIPTOR_BYTES;
+    return NbdReplyChunkLayout.BYTES + Integer.BYTES + count * DESCRIPTOR_BYTES;
   }
 
   /// @param last whether this is the last context in the reply
   void write(MemorySegment segment, long from, long cookie, boolean last) {
-    ReplyChunkLayout.write(
+    NbdReplyChunkLayout.write(
         segment,
         from,
         last ? NbdProtocol.CHUNK_FLAG_DONE : 0,
         NbdProtocol.CHUNK_BLOCK_STATUS,
         cookie,
-        replyBytes() - ReplyChunkLayout.BYTES);
-    long at = from + ReplyChunkLayout.BYTES;
+        replyBytes() - NbdReplyChunkLayout.BYTES);
+    long at = from + NbdReplyChunkLayout.BYTES;
     segment.set(U32, at, contextId);
     at += Integer.BYTES;
     for (int i = 0; i < count; i++) {

@@ -11,14 +11,14 @@ import java.time.Duration;
 final class InFlightRequestLimiter {
   private final int maxRequests;
   private final long maxBytes;
-  private final ByteBudget budget;
-  private final ByteBudget payloads;
+  private final RequestMemoryBudget budget;
+  private final RequestMemoryBudget payloads;
   private int requests;
   private long bytes;
 
   /// @param budget the server-wide memory budget
   /// @param payloads the part of it available for write payloads
-  InFlightRequestLimiter(int maxRequests, long maxBytes, ByteBudget budget, ByteBudget payloads) {
+  InFlightRequestLimiter(int maxRequests, long maxBytes, RequestMemoryBudget budget, RequestMemoryBudget payloads) {
     this.maxRequests = maxRequests;
     this.maxBytes = maxBytes;
     this.budget = budget;

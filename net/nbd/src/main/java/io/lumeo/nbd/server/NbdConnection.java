@@ -26,7 +26,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private final SocketChannel channel;
   private final NbdConnectionLimiter<NbdConnection> limiter;
   private final NbdServer server;
-  private final NbdServerResources resources;
+  private final NbdServerContext resources;
   private final long handshakeDeadlineNanos;
   private volatile @Nullable NbdRequestProcessor processor;
   private volatile NbdServer.@Nullable ConnectedClient client;
@@ -38,7 +38,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       SocketChannel channel,
       NbdConnectionLimiter<NbdConnection> limiter,
       NbdServer server,
-      NbdServerResources resources) {
+      NbdServerContext resources) {
     this.channel = channel;
     this.limiter = limiter;
     this.server = server;
@@ -138,7 +138,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   }
 
   /// Returns null, after closing the connection, if no export was selected.
-  private @Nullable NbdSession handshake() {
+  private @Nullable NbdHandshakeResult handshake() {
     var outcome = Outcome.FAILED_HANDSHAKE;
     try {
       configure();
@@ -186,7 +186,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     }
   }
 
-  private void end(NbdSession session, ExportCounters counters) {
+  private void end(NbdHandshakeResult session, NbdExportCounters counters) {
     closeChannel();
     client = null;
     try {

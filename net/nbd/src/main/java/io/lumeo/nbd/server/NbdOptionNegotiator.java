@@ -41,7 +41,7 @@ final class NbdOptionNegotiator implements Closeable {
   private final NbdExportProvider exports;
   private final NbdLimits limits;
   private final BooleanSupplier shuttingDown;
-  private final OptionReplyEncoder replies = new OptionReplyEncoder();
+  private final NbdOptionReplyEncoder replies = new NbdOptionReplyEncoder();
 
   private boolean fixedNewstyle;
   private boolean zeroes = true;
@@ -120,13 +120,13 @@ final class NbdOptionNegotiator implements Closeable {
 
   /// Returns the negotiated session after [NextPhase#TRANSMISSION]. The caller then owns the
   /// export.
-  NbdSession takeSession() {
+  NbdHandshakeResult takeSession() {
     var chosen = opened;
     if (chosen == null) {
       throw new IllegalStateException("no export was chosen");
     }
     opened = null;
-    return new NbdSession(
+    return new NbdHandshakeResult(
         chosen.export.name(),
         chosen.export,
         structuredReplies,

@@ -5,8 +5,8 @@ import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
 import io.lumeo.nbd.protocol.NbdStringCodec;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
-import io.lumeo.nbd.protocol.SimpleReplyLayout;
+import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdSimpleReplyLayout;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -155,14 +155,14 @@ final class NbdReplyWriter {
   void sendSuccess(NbdCommand command, long cookie) {
     lock.lock();
     try {
-      ensureSpace(ReplyChunkLayout.BYTES);
+      ensureSpace(NbdReplyChunkLayout.BYTES);
       if (structured && command == NbdCommand.READ) {
-        ReplyChunkLayout.write(
+        NbdReplyChunkLayout.write(
             buffer.segment(), end, NbdProtocol.CHUNK_FLAG_DONE, NbdProtocol.CHUNK_NONE, cookie, 0);
-        end += ReplyChunkLayout.BYTES;
+        end += NbdReplyChunkLayout.BYTES;
       } else {
-        SimpleReplyLayout.write(buffer.segment(), end, 0, cookie);
-        end += SimpleReplyLayout.BYTES;
+        NbdSimpleReplyLayout.write(buffer.segment(), end, 0, cookie);
+        end += NbdSimpleReplyLayout.BYTES;
       }
       flushIfLast();
     } finally {
@@ -175,16 +175,16 @@ final class NbdReplyWriter {
     byte[] text = structured ? NbdStringCodec.encodeTruncated(message) : new byte[0];
     lock.lock();
     try {
-      ensureSpace(ReplyChunkLayout.ERROR_PREFIX_BYTES + text.length);
+      ensureSpace(NbdReplyChunkLayout.ERROR_PREFIX_BYTES + text.length);
       if (structured) {
-        ReplyChunkLayout.writeErrorPrefix(
+        NbdReplyChunkLayout.writeErrorPrefix(
             buffer.segment(), end, NbdProtocol.CHUNK_FLAG_DONE, cookie, error.code(), text.length);
-        end += ReplyChunkLayout.ERROR_PREFIX_BYTES;
+        end += NbdReplyChunkLayout.ERROR_PREFIX_BYTES;
         MemorySegment.copy(MemorySegment.ofArray(text), 0, buffer.segment(), end, text.length);
         end += text.length;
       } else {
-        SimpleReplyLayout.write(buffer.segment(), end, error.code(), cookie);
-        end += SimpleReplyLayout.BYTES;
+        NbdSimpleReplyLayout.write(buffer.segment(), end, error.code(), cookie);
+        end += NbdSimpleReplyLayout.BYTES;
       }
       flushIfLast();
     } finally {
@@ -211,15 +211,15 @@ final class NbdReplyWriter {
 
   /// Returns the header size of a single-chunk READ reply.
   int readPrefixBytes() {
-    return structured ? ReplyChunkLayout.DATA_PREFIX_BYTES : SimpleReplyLayout.BYTES;
+    return structured ? NbdReplyChunkLayout.DATA_PREFIX_BYTES : NbdSimpleReplyLayout.BYTES;
   }
 
   void writeReadPrefix(MemorySegment at, long from, long cookie, long offset, long lengthBytes) {
     if (structured) {
-      ReplyChunkLayout.writeDataPrefix(
+      NbdReplyChunkLayout.writeDataPrefix(
           at, from, NbdProtocol.CHUNK_FLAG_DONE, cookie, offset, lengthBytes);
     } else {
-      SimpleReplyLayout.write(at, from, 0, cookie);
+      NbdSimpleReplyLayout.write(at, from, 0, cookie);
     }
   }
 

@@ -62,15 +62,15 @@ final class NbdRequestProcessor {
   /// Written if a device does not support zeroing.
   private static final MemorySegment ZEROES = Arena.global().allocate(64 << 10, 4096).asReadOnly();
 
-  private static final RequestRejection SHUTTING_DOWN =
-      new RequestRejection(NbdError.ESHUTDOWN, "The server is shutting down");
+  private static final NbdRequestRejection SHUTTING_DOWN =
+      new NbdRequestRejection(NbdError.ESHUTDOWN, "The server is shutting down");
   private static final System.Logger LOG = System.getLogger(NbdRequestProcessor.class.getName());
 
-  private final NbdSession session;
+  private final NbdHandshakeResult session;
   private final BlockDevice device;
   private final NbdRequestValidator validator;
-  private final NbdServerResources resources;
-  private final ExportCounters counters;
+  private final NbdServerContext resources;
+  private final NbdExportCounters counters;
   private final Runnable onEnd;
   private final int streamBytes;
   private final NbdRequestReader requests;
@@ -109,9 +109,9 @@ final class NbdRequestProcessor {
   /// @param onEnd called once, after reading has ended and the last request has completed
   NbdRequestProcessor(
       SocketChannel channel,
-      NbdSession session,
-      NbdServerResources resources,
-      ExportCounters counters,
+      NbdHandshakeResult session,
+      NbdServerContext resources,
+      NbdExportCounters counters,
       Runnable onEnd) {
     this.session = session;
     this.device = session.export().device();
@@ -138,7 +138,7 @@ final class NbdRequestProcessor {
     this.inFlight =
         new InFlightRequestLimiter(
             limits.requestsPerConnection(),
-            Math.max(limits.bytesPerConnection(), NbdServerResources.largestBuffer(limits)),
+            Math.max(limits.bytesPerConnection(), NbdServerContext.largestBuffer(limits)),
             resources.budget(),
             resources.payloads());
   }
@@ -293,13 +293,13 @@ final class NbdRequestProcessor {
     };
   }
 
-  private @Nullable RequestRejection validate(
+  private @Nullable NbdRequestRejection validate(
       NbdCommand command, int flags, long offset, long lengthBytes) {
     return draining ? SHUTTING_DOWN : validator.validate(command, flags, offset, lengthBytes);
   }
 
   private boolean reject(
-      NbdCommand command, long cookie, long lengthBytes, RequestRejection rejection)
+      NbdCommand command, long cookie, long lengthBytes, NbdRequestRejection rejection)
       throws IOException {
     if (!dropping) {
       counters.recordFailure(command);

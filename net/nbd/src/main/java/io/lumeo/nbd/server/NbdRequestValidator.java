@@ -15,7 +15,7 @@ final class NbdRequestValidator {
   private final boolean hasContext;
   private final int maxPayloadBytes;
 
-  NbdRequestValidator(NbdSession session, int maxPayloadBytes) {
+  NbdRequestValidator(NbdHandshakeResult session, int maxPayloadBytes) {
     this.device = session.export().device();
     this.readOnly = session.export().readOnly();
     this.structuredReplies = session.structuredReplies();
@@ -24,13 +24,13 @@ final class NbdRequestValidator {
   }
 
   /// Returns the rejection, or null if the request is valid.
-  @Nullable RequestRejection validate(
+  @Nullable NbdRequestRejection validate(
       NbdCommand command, int flags, long offset, long lengthBytes) {
     if (!command.accepts(flags)) {
       return invalid("Invalid flags for this command");
     }
     if (readOnly && command.isMutating()) {
-      return new RequestRejection(NbdError.EPERM, "The export is read-only");
+      return new NbdRequestRejection(NbdError.EPERM, "The export is read-only");
     }
     return switch (command) {
       case FLUSH ->
@@ -42,7 +42,7 @@ final class NbdRequestValidator {
     };
   }
 
-  private @Nullable RequestRejection validatePayload(
+  private @Nullable NbdRequestRejection validatePayload(
       NbdCommand command, int flags, long offset, long lengthBytes) {
     if ((flags & NbdProtocol.CMD_FLAG_DF) != 0 && !structuredReplies) {
       return invalid("DF needs structured replies");
@@ -55,15 +55,15 @@ final class NbdRequestValidator {
 
   /// FAST_ZERO must fail immediately if zeroing would be no faster than writing. Punching is always
   /// faster; allocating zeroes may not be.
-  private @Nullable RequestRejection validateWriteZeroes(int flags, long offset, long lengthBytes) {
+  private @Nullable NbdRequestRejection validateWriteZeroes(int flags, long offset, long lengthBytes) {
     int slow = NbdProtocol.CMD_FLAG_FAST_ZERO | NbdProtocol.CMD_FLAG_NO_HOLE;
     if ((flags & slow) == slow) {
-      return new RequestRejection(NbdError.ENOTSUP, "FAST_ZERO is not supported with NO_HOLE");
+      return new NbdRequestRejection(NbdError.ENOTSUP, "FAST_ZERO is not supported with NO_HOLE");
     }
     return validateRange(NbdCommand.WRITE_ZEROES, offset, lengthBytes);
   }
 
-  private @Nullable RequestRejection validateBlockStatus(long offset, long lengthBytes) {
+  private @Nullable NbdRequestRejection validateBlockStatus(long offset, long lengthBytes) {
     if (!hasContext) {
       return invalid("No metadata context is selected");
     }
@@ -73,19 +73,19 @@ final class NbdRequestValidator {
     return validateRange(NbdCommand.BLOCK_STATUS, offset, lengthBytes);
   }
 
-  private @Nullable RequestRejection validateRange(
+  private @Nullable NbdRequestRejection validateRange(
       NbdCommand command, long offset, long lengthBytes) {
     long sizeBytes = device.sizeBytes();
     if (offset >= 0 && offset <= sizeBytes - lengthBytes) {
       return null;
     }
-    return new RequestRejection(
+    return new NbdRequestRejection(
         NbdError.outOfRange(command),
         "The range %s+%d is outside the export of %d bytes"
             .formatted(Long.toUnsignedString(offset), lengthBytes, sizeBytes));
   }
 
-  private static RequestRejection invalid(String message) {
-    return new RequestRejection(NbdError.EINVAL, message);
+  private static NbdRequestRejection invalid(String message) {
+    return new NbdRequestRejection(NbdError.EINVAL, message);
   }
 }

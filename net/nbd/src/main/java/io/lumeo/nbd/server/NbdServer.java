@@ -41,9 +41,9 @@ public final class NbdServer implements Closeable {
   private static final System.Logger LOG = System.getLogger(NbdServer.class.getName());
 
   private final NbdExportProvider exports;
-  private final NbdServerResources resources;
+  private final NbdServerContext resources;
   private final List<NbdListener> listeners = new ArrayList<>();
-  private final Map<String, ExportCounters> counters = new ConcurrentHashMap<>();
+  private final Map<String, NbdExportCounters> counters = new ConcurrentHashMap<>();
   private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
   private final LongAdder accepted = new LongAdder();
   private final LongAdder refused = new LongAdder();
@@ -52,7 +52,7 @@ public final class NbdServer implements Closeable {
   private final LongAdder stalled = new LongAdder();
   private boolean closed; // guarded by connections
 
-  private NbdServer(NbdExportProvider exports, NbdServerResources resources) {
+  private NbdServer(NbdExportProvider exports, NbdServerContext resources) {
     this.exports = exports;
     this.resources = resources;
   }
@@ -68,7 +68,7 @@ public final class NbdServer implements Closeable {
     private final List<SocketAddress> addresses = new ArrayList<>();
     private NbdLimits limits = NbdLimits.DEFAULT;
     private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
-    private ElasticThreadPool readers = NbdServerResources.unlimitedReaders();
+    private ElasticThreadPool readers = NbdServerContext.unlimitedReaders();
     private LongSupplier clock = System::nanoTime;
 
     private Builder(NbdExportProvider exports) {
@@ -117,7 +117,7 @@ public final class NbdServer implements Closeable {
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
       var server =
-          new NbdServer(exports, NbdServerResources.create(limits, allocator, readers, clock));
+          new NbdServer(exports, NbdServerContext.create(limits, allocator, readers, clock));
       try {
         for (var address : addresses) {
           server.listeners.add(NbdListener.open(address));
@@ -208,8 +208,8 @@ public final class NbdServer implements Closeable {
     return exports;
   }
 
-  ExportCounters counters(String exportName) {
-    return counters.computeIfAbsent(exportName, _ -> new ExportCounters());
+  NbdExportCounters counters(String exportName) {
+    return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
   }
 
   private void serve(NbdListener listener) {

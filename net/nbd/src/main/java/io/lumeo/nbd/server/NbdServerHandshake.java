@@ -27,7 +27,7 @@ final class NbdServerHandshake {
   /// @param onExportSelected called when the client has selected an export, before the reply is
   ///   sent
   /// @throws IOException if the client violates the protocol or disconnects
-  static @Nullable NbdSession run(
+  static @Nullable NbdHandshakeResult run(
       SocketChannel channel,
       NbdExportProvider exports,
       NbdLimits limits,
@@ -39,7 +39,7 @@ final class NbdServerHandshake {
     }
   }
 
-  private @Nullable NbdSession run(Runnable onExportSelected) throws IOException {
+  private @Nullable NbdHandshakeResult run(Runnable onExportSelected) throws IOException {
     writeFully(NbdOptionNegotiator.initialMessage());
     int flags = read(Integer.BYTES).getInt();
     if (!negotiator.acceptClientFlags(flags)) {

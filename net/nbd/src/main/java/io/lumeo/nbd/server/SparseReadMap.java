@@ -3,7 +3,7 @@ package io.lumeo.nbd.server;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.nbd.protocol.NbdProtocol;
-import io.lumeo.nbd.protocol.ReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -47,7 +47,7 @@ final class SparseReadMap {
     for (int run = 0; run < runs; run += 2) {
       bytes += ends[run] - start(run);
     }
-    return (int) bytes + runs * ReplyChunkLayout.HOLE_BYTES;
+    return (int) bytes + runs * NbdReplyChunkLayout.HOLE_BYTES;
   }
 
   /// Reads the data and builds the complete structured reply, including hole chunks.
@@ -72,12 +72,12 @@ final class SparseReadMap {
         continue;
       }
       if (isHole(run)) {
-        ReplyChunkLayout.writeHole(buffer.segment(), at, flags, cookie, from, bytes);
-        at += ReplyChunkLayout.HOLE_BYTES;
+        NbdReplyChunkLayout.writeHole(buffer.segment(), at, flags, cookie, from, bytes);
+        at += NbdReplyChunkLayout.HOLE_BYTES;
       } else {
-        device.read(from, buffer.slice(at + ReplyChunkLayout.DATA_PREFIX_BYTES, bytes));
-        ReplyChunkLayout.writeDataPrefix(buffer.segment(), at, flags, cookie, from, bytes);
-        at += ReplyChunkLayout.DATA_PREFIX_BYTES + bytes;
+        device.read(from, buffer.slice(at + NbdReplyChunkLayout.DATA_PREFIX_BYTES, bytes));
+        NbdReplyChunkLayout.writeDataPrefix(buffer.segment(), at, flags, cookie, from, bytes);
+        at += NbdReplyChunkLayout.DATA_PREFIX_BYTES + bytes;
       }
     }
     return at;

@@ -295,7 +295,7 @@ class NbdOptionNegotiatorTest {
 
   @Test
   void aLongMessageIsCutAtACharacter() {
-    var replies = new OptionReplyEncoder();
+    var replies = new NbdOptionReplyEncoder();
     replies.error(7, NbdProtocol.REP_ERR_POLICY, "ä".repeat(3000));
     assertThat(replies.take().remaining()).isEqualTo(20 + 4096);
     replies.error(7, NbdProtocol.REP_ERR_POLICY, "a" + "ä".repeat(3000));
@@ -316,7 +316,7 @@ class NbdOptionNegotiatorTest {
     return negotiator.handleOption(option, ByteBuffer.wrap(data));
   }
 
-  private NbdSession negotiated() {
+  private NbdHandshakeResult negotiated() {
     var session = negotiator.takeSession();
     try {
       session.export().close();

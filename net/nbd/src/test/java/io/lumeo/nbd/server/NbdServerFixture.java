@@ -58,7 +58,7 @@ public final class NbdServerFixture implements AutoCloseable {
 
   public static NbdServerFixture of(BlockDevice device, NbdLimits limits) throws IOException {
     return new NbdServerFixture(
-        device, limits, NativeBuffer::new, NbdServerResources.unlimitedReaders());
+        device, limits, NativeBuffer::new, NbdServerContext.unlimitedReaders());
   }
 
   static NbdServerFixture of(

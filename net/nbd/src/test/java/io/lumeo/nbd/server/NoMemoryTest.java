@@ -171,7 +171,7 @@ class NoMemoryTest {
   void connectionsThatFoundNoMemoryTakeNoneFromLaterOnes() throws IOException {
     memory.isOut = true;
     for (long i = 0;
-        i < NbdServerResources.LARGE_STREAMS_BYTES / NbdServerResources.LARGE_STREAM_BYTES;
+        i < NbdServerContext.LARGE_STREAMS_BYTES / NbdServerContext.LARGE_STREAM_BYTES;
         i++) {
       try (var client = RawNbdClient.negotiating(fixture.address())) {
         client.go("disk");
@@ -183,7 +183,7 @@ class NoMemoryTest {
       client.write(0, 1, MIB, new byte[4096]);
       assertThat(client.simpleReply().error()).isZero();
       assertThat(memory.grants)
-          .contains(NativeBufferPool.sizeBytes(NbdServerResources.LARGE_STREAM_BYTES));
+          .contains(NativeBufferPool.sizeBytes(NbdServerContext.LARGE_STREAM_BYTES));
       // The server hangs up first and closes the export afterwards.
       fixture.await(_ -> fixture.exports.openCount() == 1);
     }

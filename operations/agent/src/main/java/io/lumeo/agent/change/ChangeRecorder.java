@@ -10,7 +10,7 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.Sha256;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.SizeDiff;
 import java.io.IOException;
@@ -102,8 +102,8 @@ public final class ChangeRecorder {
 
   /// Opens an agent's recorder.
   ///
-  /// @throws StateException if a newer version wrote the state file
-  public static ChangeRecorder open(AuditLog audit, StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if a newer version wrote the state file
+  public static ChangeRecorder open(AuditLog audit, StateDatabase database) throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
   }
@@ -172,8 +172,8 @@ public final class ChangeRecorder {
   /// Records that something without a plan is about to be done.
   ///
   /// @throws IOException if that is not durable; then it must not be done
-  public PendingChange recordIntent(AuditIntent intent, String reason) throws IOException {
-    return PendingChange.begin(audit, line(intent, AuditResult.DONE, reason));
+  public PendingAuditedChange recordIntent(AuditIntent intent, String reason) throws IOException {
+    return PendingAuditedChange.begin(audit, line(intent, AuditResult.DONE, reason));
   }
 
   /// Builds the audit entry for an intent's outcome. Nothing is written.
@@ -224,7 +224,7 @@ public final class ChangeRecorder {
       @Nullable ChangeAuditFields fields)
       throws IOException {
     var line = outcomeLine(open, execution.result().auditResult(), reason);
-    if (!(execution.result() instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+    if (!(execution.result() instanceof JobActionResult.Done(var outcome, var reclaimedBytes))) {
       end(open, line.withCommands(execution.commands(), execution.took(), Optional.empty()));
       return;
     }

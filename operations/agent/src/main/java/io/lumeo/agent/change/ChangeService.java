@@ -1,6 +1,6 @@
 package io.lumeo.agent.change;
 
-import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
@@ -219,7 +219,7 @@ public final class ChangeService {
   /// also a dry run, a failure to plan, and nothing to do.
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
-  public ActionResult attempt(
+  public JobActionResult attempt(
       StorageSystem system,
       AuditIntent intent,
       Change change,
@@ -231,16 +231,16 @@ public final class ChangeService {
       try {
         plan = plan(system, change, admissionCheck.check(system, change), attempt == 1);
       } catch (StorageSystemException failure) {
-        return notApplied(intent, reason, ActionResult.notStarted(failure));
+        return notApplied(intent, reason, JobActionResult.notStarted(failure));
       } catch (RuntimeException bug) {
         var message = "%s cannot plan: %s".formatted(system.name(), bug);
-        return notApplied(intent, reason, new ActionResult.Failed(message, false));
+        return notApplied(intent, reason, new JobActionResult.Failed(message, false));
       }
       if (isDry) {
-        return notApplied(intent, reason, new ActionResult.DryRun(plan));
+        return notApplied(intent, reason, new JobActionResult.DryRun(plan));
       }
       if (plan.isEmpty()) {
-        return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
+        return notApplied(intent, reason, new JobActionResult.Done(unchanged(plan, plan.notes())));
       }
       var fullReason =
           Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
@@ -259,16 +259,16 @@ public final class ChangeService {
   /// Records that a rule rejected an action.
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult refuse(AuditIntent intent, String reason) throws IOException {
-    return recordResult(intent, new ActionResult.Refused(reason), reason);
+  public JobActionResult refuse(AuditIntent intent, String reason) throws IOException {
+    return recordResult(intent, new JobActionResult.Refused(reason), reason);
   }
 
   /// Records that a run skipped an action that is handled elsewhere.
   ///
   /// @throws IOException if the audit log cannot be written
-  public ActionResult skip(AuditIntent intent, String reason) throws IOException {
+  public JobActionResult skip(AuditIntent intent, String reason) throws IOException {
     return recordResult(
-        intent, new ActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
+        intent, new JobActionResult.Done(PlanOutcome.Result.UNCHANGED, reason), reason);
   }
 
   /// A change that has no plan, such as one of the nodes of a cluster.
@@ -301,7 +301,7 @@ public final class ChangeService {
       } catch (StorageSystemException failure) {
         var message = "%s; %s".formatted(reason, failure.getMessage());
         pending.end(
-            List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), message)));
+            List.of(recorder.line(intent, JobActionResult.of(failure).auditResult(), message)));
         throw failure;
       }
     } catch (IOException e) {
@@ -454,7 +454,7 @@ public final class ChangeService {
           open.recorder().end(begun, message, execution, fields);
         }
       }
-      isInDoubt = execution.result() instanceof ActionResult.Failed failed && failed.uncertain();
+      isInDoubt = execution.result() instanceof JobActionResult.Failed failed && failed.uncertain();
       return execution.alsoWith(warnings(plan).toList());
     } catch (IOException e) {
       throw isBegun ? new OutcomeNotRecordedException(e) : e;
@@ -469,24 +469,24 @@ public final class ChangeService {
   ///
   /// @param measuresTrim whether to find out what a trim reclaims, which costs two inventories
   Execution execute(StorageSystem system, Plan plan, boolean measuresTrim, DriverCall work) {
-    var transcript = new InstrumentedCommands.Transcript(plan);
+    var transcript = new InstrumentedCommandRunner.Transcript(plan);
     var gain =
         measuresTrim && plan.change() instanceof Change.Trim(var volume)
             ? new TrimMeasurement(system, volume)
             : null;
     var began = time.nanos();
-    ActionResult result;
+    JobActionResult result;
     Exception thrown = null;
     try {
       var outcome = transcript.<PlanOutcome, StorageSystemException>during(work::run);
-      result = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
+      result = gain == null ? new JobActionResult.Done(outcome) : gain.of(outcome);
     } catch (StorageSystemException failure) {
-      result = ActionResult.of(failure);
+      result = JobActionResult.of(failure);
       thrown = failure;
     } catch (RuntimeException bug) {
       // The next poll shows what the driver did.
       result =
-          new ActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true);
+          new JobActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true);
       thrown = bug;
     }
     return new Execution(
@@ -498,12 +498,12 @@ public final class ChangeService {
     listeners.forEach(listener -> listener.changed(plan, isInDoubt));
   }
 
-  private ActionResult notApplied(AuditIntent intent, String reason, ActionResult result)
+  private JobActionResult notApplied(AuditIntent intent, String reason, JobActionResult result)
       throws IOException {
     return recordResult(intent, result, "%s; %s".formatted(reason, result.message()));
   }
 
-  private ActionResult recordResult(AuditIntent intent, ActionResult result, String reason)
+  private JobActionResult recordResult(AuditIntent intent, JobActionResult result, String reason)
       throws IOException {
     if (recorders != null) {
       try (var open = recorders.open()) {
@@ -542,20 +542,20 @@ public final class ChangeService {
   ///
   /// @param commands the plan's commands that were actually run
   record Execution(
-      ActionResult result,
+      JobActionResult result,
       @Nullable Exception thrown,
       List<ExecutedCommand> commands,
       Duration took) {
 
     /// Returns a copy with additional effects, if it has an outcome.
     Execution alsoWith(List<String> effects) {
-      if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+      if (!(result instanceof JobActionResult.Done(var outcome, var reclaimedBytes))) {
         return this;
       }
       for (var effect : effects) {
         outcome = outcome.withEffect(effect);
       }
-      return new Execution(new ActionResult.Done(outcome, reclaimedBytes), null, commands, took);
+      return new Execution(new JobActionResult.Done(outcome, reclaimedBytes), null, commands, took);
     }
 
     /// Returns the outcome, or throws what the driver threw.
@@ -566,7 +566,7 @@ public final class ChangeService {
       if (thrown instanceof RuntimeException bug) {
         throw bug;
       }
-      return ((ActionResult.Done) result).outcome();
+      return ((JobActionResult.Done) result).outcome();
     }
   }
 

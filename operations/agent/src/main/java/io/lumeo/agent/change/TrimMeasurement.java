@@ -40,13 +40,13 @@ public final class TrimMeasurement {
   }
 
   /// Measures again after the trim, and adds the reclaimed bytes to the result.
-  ActionResult.Done of(PlanOutcome outcome) {
+  JobActionResult.Done of(PlanOutcome outcome) {
     var after = before.isEmpty() ? before : used(system, uuid);
     if (after.isEmpty()) {
-      return new ActionResult.Done(outcome);
+      return new JobActionResult.Done(outcome);
     }
     var bytes = Math.max(0, before.getAsLong() - after.getAsLong());
-    return new ActionResult.Done(
+    return new JobActionResult.Done(
         outcome.withEffect(MetricUnit.BYTES.format((double) bytes) + " reclaimed"),
         OptionalLong.of(bytes));
   }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.forecast;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthStatus;
@@ -42,8 +42,8 @@ public final class ChangeRateStore {
 
   /// Opens the store, and creates its tables if needed.
   ///
-  /// @throws StateException if a newer version wrote the state file
-  public static ChangeRateStore open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if a newer version wrote the state file
+  public static ChangeRateStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRateStore(database);
   }

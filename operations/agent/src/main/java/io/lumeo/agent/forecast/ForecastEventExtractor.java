@@ -4,7 +4,7 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.forecasts.UsageEvent;
+import io.lumeo.forecasts.UsageJumpEvent;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.util.ArrayList;
@@ -18,17 +18,17 @@ import java.util.Set;
 /// Derives forecast events (one-time steps in usage) from the audit log. Pure.
 final class ForecastEventExtractor {
   /// By verbs, as [AuditQuery] matches them.
-  private static final Map<String, UsageEvent.Kind> KINDS =
+  private static final Map<String, UsageJumpEvent.Kind> KINDS =
       Map.of(
-          "volume.trim", UsageEvent.Kind.TRIM,
-          "volume.rollback", UsageEvent.Kind.RESTORE,
-          "trash.purge", UsageEvent.Kind.SNAPSHOT_DELETION,
-          "snapshot.purge", UsageEvent.Kind.SNAPSHOT_DELETION,
-          "volume.purge", UsageEvent.Kind.SNAPSHOT_DELETION,
-          "volume.extend", UsageEvent.Kind.EXTENSION,
-          "snapshot.extend", UsageEvent.Kind.EXTENSION,
-          "pool.extend", UsageEvent.Kind.EXTENSION,
-          "grow.", UsageEvent.Kind.EXTENSION);
+          "volume.trim", UsageJumpEvent.Kind.TRIM,
+          "volume.rollback", UsageJumpEvent.Kind.RESTORE,
+          "trash.purge", UsageJumpEvent.Kind.SNAPSHOT_DELETION,
+          "snapshot.purge", UsageJumpEvent.Kind.SNAPSHOT_DELETION,
+          "volume.purge", UsageJumpEvent.Kind.SNAPSHOT_DELETION,
+          "volume.extend", UsageJumpEvent.Kind.EXTENSION,
+          "snapshot.extend", UsageJumpEvent.Kind.EXTENSION,
+          "pool.extend", UsageJumpEvent.Kind.EXTENSION,
+          "grow.", UsageJumpEvent.Kind.EXTENSION);
 
   /// The verbs of the records that can be events.
   static final List<String> VERBS = List.copyOf(KINDS.keySet());
@@ -36,15 +36,15 @@ final class ForecastEventExtractor {
   private ForecastEventExtractor() {}
 
   /// The events of a host's pools and volumes, by uuid.
-  static Map<String, List<UsageEvent>> of(List<AuditRecord> records, Inventory inventory) {
-    var events = new HashMap<String, List<UsageEvent>>();
+  static Map<String, List<UsageJumpEvent>> of(List<AuditRecord> records, Inventory inventory) {
+    var events = new HashMap<String, List<UsageJumpEvent>>();
     for (var record : records) {
       var entry = record.entry();
       var kind = kind(entry.verb());
       if (kind.isEmpty() || !happened(entry.result())) {
         continue;
       }
-      var event = new UsageEvent(record.time(), kind.get());
+      var event = new UsageJumpEvent(record.time(), kind.get());
       for (var uuid : affected(entry, kind.get(), inventory)) {
         events.computeIfAbsent(uuid, any -> new ArrayList<>()).add(event);
       }
@@ -57,7 +57,7 @@ final class ForecastEventExtractor {
   }
 
   /// The event kind of an audit verb; intent lines have none.
-  private static Optional<UsageEvent.Kind> kind(String verb) {
+  private static Optional<UsageJumpEvent.Kind> kind(String verb) {
     return verb.equals("grow.delegate") // it only says who is to extend
         ? Optional.empty()
         : KINDS.entrySet().stream()
@@ -69,9 +69,9 @@ final class ForecastEventExtractor {
   /// The objects whose usage changed: the target and its pools. Extensions are a group's normal
   /// growth, not events. A deleted target counts for every pool of its host; a series without the
   /// step is not adjusted.
-  private static Set<String> affected(AuditEntry entry, UsageEvent.Kind kind, Inventory inventory) {
+  private static Set<String> affected(AuditEntry entry, UsageJumpEvent.Kind kind, Inventory inventory) {
     var uuids = new HashSet<>(entry.targets());
-    if (kind == UsageEvent.Kind.EXTENSION) {
+    if (kind == UsageJumpEvent.Kind.EXTENSION) {
       return uuids;
     }
     for (var target : entry.targets()) {

@@ -7,15 +7,15 @@ import io.lumeo.forecasts.ExhaustionForecast;
 import io.lumeo.forecasts.ExhaustionForecast.Resource;
 import io.lumeo.forecasts.ForecastResult;
 import io.lumeo.forecasts.Forecaster;
-import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.OverProvisioningRatio;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
-import io.lumeo.forecasts.UsageEvent;
+import io.lumeo.forecasts.UsageJumpEvent;
 import io.lumeo.forecasts.WhatIfForecast;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,8 +44,8 @@ public record HostForecast(
     Instant at,
     List<ExhaustionForecast> dates,
     Map<SeriesKey, ForecastResult> outlooks,
-    Map<String, OverProvisioning> provisioning,
-    Map<String, SnapshotSpace> spaces,
+    Map<String, OverProvisioningRatio> provisioning,
+    Map<String, ReclaimableSnapshotSpace> spaces,
     Map<String, WhatIfForecast> relief,
     List<GrowthSettings> growth) {
   private static final double HEADROOM = 0.2;
@@ -61,7 +61,7 @@ public record HostForecast(
 
   /// The series needed for a host's forecast: the usage of everything that can fill up.
   public static List<SeriesKey> series(Inventory inventory) {
-    return ResourceUsage.of(inventory).stream().map(ResourceUsage::series).toList();
+    return CapacityUsage.of(inventory).stream().map(CapacityUsage::series).toList();
   }
 
   /// Computes the forecast.
@@ -73,8 +73,8 @@ public record HostForecast(
   public static HostForecast of(
       Inventory inventory,
       Map<SeriesKey, List<TimeSeriesSample>> histories,
-      Map<String, List<UsageEvent>> events,
-      Map<String, SnapshotSpace> spaces,
+      Map<String, List<UsageJumpEvent>> events,
+      Map<String, ReclaimableSnapshotSpace> spaces,
       List<GrowthSettings> growth,
       Instant now) {
     var outlooks = new HashMap<SeriesKey, ForecastResult>();
@@ -86,13 +86,13 @@ public record HostForecast(
               events.getOrDefault(key.uuid(), List.of()),
               now));
     }
-    var terms = new GrowthRuleSet(growth);
-    var provisioning = new HashMap<String, OverProvisioning>();
+    var terms = new AutoExtendRuleSet(growth);
+    var provisioning = new HashMap<String, OverProvisioningRatio>();
     for (var pool : inventory.pools()) {
       if (pool.isThin()) {
         provisioning.put(
             pool.uuid(),
-            OverProvisioning.of(inventory, pool, terms.reachableBytes(inventory, pool)));
+            OverProvisioningRatio.of(inventory, pool, terms.reachableBytes(inventory, pool)));
       }
     }
     var dates =
@@ -119,7 +119,7 @@ public record HostForecast(
   private static List<Resource> resources(
       Inventory inventory,
       Map<SeriesKey, ForecastResult> outlooks,
-      Map<String, OverProvisioning> provisioning,
+      Map<String, OverProvisioningRatio> provisioning,
       Set<String> extended) {
     var resources = new ArrayList<Resource>();
     var repeating =
@@ -127,7 +127,7 @@ public record HostForecast(
             .filter(Pool::sharesAllSpace)
             .map(Pool::uuid)
             .collect(Collectors.toSet());
-    for (var capacity : ResourceUsage.of(inventory)) {
+    for (var capacity : CapacityUsage.of(inventory)) {
       var uuid = capacity.series().uuid();
       var used = Objects.requireNonNull(outlooks.get(capacity.series()));
       var size = capacity.usage().sizeBytes();

@@ -8,7 +8,7 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.configuration.settings.VolumeSelector;
-import io.lumeo.forecasts.UsageEvent;
+import io.lumeo.forecasts.UsageJumpEvent;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.state.StateDatabase;
@@ -57,15 +57,15 @@ public final class PolicyChangeDetector {
 
   /// The changes since `from`, by the uuids of the pools that hold snapshots of the policies that
   /// changed.
-  Map<String, List<UsageEvent>> events(Inventory inventory, Instant from) {
-    var events = new HashMap<String, List<UsageEvent>>();
+  Map<String, List<UsageJumpEvent>> events(Inventory inventory, Instant from) {
+    var events = new HashMap<String, List<UsageJumpEvent>>();
     changes(from)
         .forEach((at, policies) ->
             pools(inventory, policies)
                 .forEach(pool ->
                     events
                         .computeIfAbsent(pool, _ -> new ArrayList<>())
-                        .add(new UsageEvent(at, UsageEvent.Kind.NEW_RULES))));
+                        .add(new UsageJumpEvent(at, UsageJumpEvent.Kind.NEW_RULES))));
     return events;
   }
 

@@ -4,7 +4,7 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /// Estimates the space that deleting snapshots would free in a pool. Pure.
 ///
 /// @param spaces what each thin snapshot holds alone, by its uuid
-record ReclaimableSpaceEstimator(Inventory inventory, Map<String, SnapshotSpace> spaces) {
+record ReclaimableSpaceEstimator(Inventory inventory, Map<String, ReclaimableSnapshotSpace> spaces) {
   /// The newest of each volume are not offered.
   private static final int KEPT = 2;
 

@@ -61,7 +61,7 @@ public record UsageForecast(
       Inventory inventory, HostForecast outlook, List<AlertRule> rules) {
     var first = ExhaustionForecast.first(outlook.dates());
     var usages = new HashMap<SeriesKey, SpaceUsage>();
-    ResourceUsage.of(inventory)
+    CapacityUsage.of(inventory)
         .forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {

@@ -1,6 +1,6 @@
 package io.lumeo.agent.forecast;
 
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionCalendarPeriod;
 
 /// A hypothetical change to a pool, for what-if forecasts.
 public sealed interface WhatIfScenario {
@@ -15,5 +15,5 @@ public sealed interface WhatIfScenario {
   ///
   /// @param policy its id; empty for all
   /// @param count how many of the bucket are kept; 0 for none
-  record Keep(String policy, RetentionPeriod bucket, int count) implements WhatIfScenario {}
+  record Keep(String policy, RetentionCalendarPeriod bucket, int count) implements WhatIfScenario {}
 }

@@ -1,6 +1,6 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotHookRunner;
 import io.lumeo.agent.runs.VolumeSelection;
@@ -99,7 +99,7 @@ public final class MigrationCutover {
     }
   }
 
-  private void check(Inventory sourceState, CopyTarget targetState, boolean mayBeInUse)
+  private void check(Inventory sourceState, SnapshotCopyTarget targetState, boolean mayBeInUse)
       throws StorageSystemException, IOException {
     run.check(sourceState, targetState);
     if (!mayBeInUse) {
@@ -276,7 +276,7 @@ public final class MigrationCutover {
   }
 
   /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
-  private Volume lastSnapshot(CopyTarget targetState, String copy) throws StorageSystemException {
+  private Volume lastSnapshot(SnapshotCopyTarget targetState, String copy) throws StorageSystemException {
     var copied =
         targetState
             .inventory()
@@ -310,7 +310,7 @@ public final class MigrationCutover {
 
   /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
   /// clone with its origin.
-  private Volume draft(CopyTarget targetState, String copy, Volume old, Volume last)
+  private Volume draft(SnapshotCopyTarget targetState, String copy, Volume old, Volume last)
       throws StorageSystemException {
     var tags = MigrationRun.userTags(old);
     tags.add(migration.tag());
@@ -402,7 +402,7 @@ public final class MigrationCutover {
     }
   }
 
-  private Volume arrived(CopyTarget targetState) throws StorageSystemException {
+  private Volume arrived(SnapshotCopyTarget targetState) throws StorageSystemException {
     return migration
         .arrivedIn(targetState)
         .orElseThrow(() ->

@@ -1,7 +1,7 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.copies.SnapshotCopier;
@@ -26,7 +26,7 @@ public record MigrationLag(
   public static MigrationLag of(VolumeMigration migration, ManagedHost source, ManagedHost target)
       throws StorageSystemException {
     var here = source.system().basicInventory();
-    var there = CopyTarget.on(target, migration.copies().pool());
+    var there = SnapshotCopyTarget.on(target, migration.copies().pool());
     var policy = ResolvedPolicy.of(migration.policy());
     var newest =
         ReplicationBacklog.policySnapshots(policy, here).stream()

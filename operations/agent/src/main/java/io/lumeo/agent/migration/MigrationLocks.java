@@ -1,6 +1,6 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.StorageSystemException;
@@ -42,7 +42,7 @@ public final class MigrationLocks implements AutoCloseable {
   }
 
   /// Whether a cancel is waiting for the other locks.
-  static boolean isCancelWaiting(RunContext context, VolumeMigration migration)
+  static boolean isCancelWaiting(JobRunContext context, VolumeMigration migration)
       throws StorageSystemException {
     try (var probe = new MigrationLocks(context.configuration())) {
       return !probe.add(ofCancelling(migration));
@@ -59,7 +59,7 @@ public final class MigrationLocks implements AutoCloseable {
   ///
   /// @return empty if the run must be skipped
   /// @throws StorageSystemException if the lock file cannot be used
-  public static Optional<MigrationLocks> forRun(RunContext context, ResolvedPolicy policy)
+  public static Optional<MigrationLocks> forRun(JobRunContext context, ResolvedPolicy policy)
       throws StorageSystemException {
     var own = VolumeMigration.of(policy.settings());
     if (own.isPresent() && own.get().source().host().matches(context.name())) {
@@ -76,7 +76,7 @@ public final class MigrationLocks implements AutoCloseable {
   /// Acquires the lock for a manual run.
   ///
   /// @throws StorageSystemException if the lock is held or its file cannot be used
-  public static MigrationLocks forManualRun(RunContext context, ResolvedPolicy policy)
+  public static MigrationLocks forManualRun(JobRunContext context, ResolvedPolicy policy)
       throws StorageSystemException {
     return forRun(context, policy)
         .orElseThrow(() ->
@@ -90,7 +90,7 @@ public final class MigrationLocks implements AutoCloseable {
   /// @return empty if the lock is held or the migration has ended
   /// @throws StorageSystemException if the lock file cannot be used
   public static Optional<MigrationLocks> tryAcquire(
-      RunContext context, VolumeMigration migration, String name) throws StorageSystemException {
+      JobRunContext context, VolumeMigration migration, String name) throws StorageSystemException {
     var taken = new MigrationLocks(context.configuration());
     if (!taken.add(name)) {
       return Optional.empty();

@@ -1,13 +1,13 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -15,7 +15,7 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
 /// @param changes the change service, with the configured admission checks
 public record MigrationRun(
     VolumeMigration migration,
-    RunContext context,
+    JobRunContext context,
     ManagedHost target,
     ChangeService changes,
     ChangeAuthor author) {
@@ -58,7 +58,7 @@ public record MigrationRun(
     check(readSource(), readTarget());
   }
 
-  void check(Inventory here, CopyTarget there) throws StorageSystemException, IOException {
+  void check(Inventory here, SnapshotCopyTarget there) throws StorageSystemException, IOException {
     SnapshotCopyRun.checkReadable(context.host());
     SnapshotCopyRun.checkReadable(target);
     var volume = volume(here);
@@ -88,7 +88,7 @@ public record MigrationRun(
     var _ = changes.dryRun(true).change(new ChangeRequest(target.system(), author, likeIt));
   }
 
-  static void checkElsewhere(Inventory here, Volume volume, CopyTarget there)
+  static void checkElsewhere(Inventory here, Volume volume, SnapshotCopyTarget there)
       throws StorageSystemException.Refused {
     if (volume.pool().equals(there.pool().uuid())) {
       throw new StorageSystemException.Refused(
@@ -116,7 +116,7 @@ public record MigrationRun(
   /// @return the last copy, with the total bytes transferred
   /// @throws StorageSystemException if a snapshot or transfer fails
   /// @throws IOException if the audit log cannot be written
-  public CopyResult catchUp(ProgressMonitor progress) throws StorageSystemException, IOException {
+  public SnapshotCopyResult catchUp(ProgressMonitor progress) throws StorageSystemException, IOException {
     long resumed = 0;
     var here = readSource();
     var there = readTarget();
@@ -129,7 +129,7 @@ public record MigrationRun(
       }
     }
     var last = transfer(snapshot(here), here, there, progress);
-    return new CopyResult(
+    return new SnapshotCopyResult(
         last.volume(),
         last.name(),
         resumed + last.transferredBytes(),
@@ -139,8 +139,8 @@ public record MigrationRun(
   }
 
   /// The inventories only supply names; the copier reads its own.
-  private CopyResult transfer(
-      Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
+  private SnapshotCopyResult transfer(
+      Volume snapshot, Inventory here, SnapshotCopyTarget there, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
@@ -170,7 +170,7 @@ public record MigrationRun(
         () -> {
           var here = recover(context.host());
           var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
-          CopyTarget there;
+          SnapshotCopyTarget there;
           try {
             there = recoverTarget();
           } catch (StorageSystemException failure) {
@@ -230,8 +230,8 @@ public record MigrationRun(
     return context.system().basicInventory();
   }
 
-  CopyTarget readTarget() throws StorageSystemException {
-    return CopyTarget.on(target, migration.copies().pool());
+  SnapshotCopyTarget readTarget() throws StorageSystemException {
+    return SnapshotCopyTarget.on(target, migration.copies().pool());
   }
 
   Volume volume(Inventory here) throws NotFound {
@@ -259,7 +259,7 @@ public record MigrationRun(
   Volume snapshot(
       ManagedHost host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageSystemException {
-    var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
+    var name = new SnapshotCopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
         new Change.CreateSnapshot(
             volume.uuid(),
@@ -336,8 +336,8 @@ public record MigrationRun(
     return seen;
   }
 
-  CopyTarget recoverTarget() throws StorageSystemException {
-    return CopyTarget.in(target, recover(target), migration.copies().pool());
+  SnapshotCopyTarget recoverTarget() throws StorageSystemException {
+    return SnapshotCopyTarget.in(target, recover(target), migration.copies().pool());
   }
 
   /// Gives the old volume the [tag][VolumeMigration#departureTag] that precedes the commit.
@@ -384,7 +384,7 @@ public record MigrationRun(
   /// Deletes the policy's snapshots on the source and the target.
   ///
   /// @return messages describing the objects that remain
-  List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageSystemException {
+  List<String> deleteSnapshotsAndCopies(SnapshotCopyTarget there) throws StorageSystemException {
     var left =
         new ArrayList<>(
             delete(target, there.inventory(), one -> isOf(migration.copies().id(), one)));
@@ -460,7 +460,7 @@ public record MigrationRun(
     } catch (StorageSystemException | IOException | InterruptedException | RuntimeException e) {
       var result =
           e instanceof StorageSystemException failure
-              ? ActionResult.notStarted(failure).auditResult()
+              ? JobActionResult.notStarted(failure).auditResult()
               : AuditResult.FAILED;
       pending.end(List.of(recorder.line(intent, result, reason + "; " + e.getMessage())));
       throw e;

@@ -1,9 +1,9 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -99,7 +99,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   }
 
   /// The replication target.
-  public CopySettings copies() {
+  public SnapshotCopySettings copies() {
     return policy.copies().getFirst();
   }
 
@@ -150,7 +150,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   }
 
   /// Whether the new volume ever received its final name, regardless of later changes.
-  boolean isCommitted(Inventory here, CopyTarget there) {
+  boolean isCommitted(Inventory here, SnapshotCopyTarget there) {
     var draft = draftName(there);
     return createdIn(there).anyMatch(volume -> !volume.name().equals(draft))
         || (isDeparting(here) && createdIn(there).findAny().isEmpty());
@@ -170,12 +170,12 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   }
 
   /// The name of the new volume until it may be used.
-  String draftName(CopyTarget there) {
+  String draftName(SnapshotCopyTarget there) {
     return marked(there.inventory(), there.pool().uuid(), settings.name() + "-new-");
   }
 
   /// The new volume, once it may be used and unless another migration has taken it away.
-  Optional<Volume> arrivedIn(CopyTarget there) {
+  Optional<Volume> arrivedIn(SnapshotCopyTarget there) {
     return createdIn(there)
         .filter(volume -> !volume.name().equals(draftName(there)))
         .filter(volume -> volume.tags().stream().noneMatch(tag -> tag.startsWith(DEPARTED)))
@@ -183,7 +183,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
   }
 
   /// The draft or the new volume.
-  private Stream<Volume> createdIn(CopyTarget there) {
+  private Stream<Volume> createdIn(SnapshotCopyTarget there) {
     return there.inventory().volumes().stream()
         .filter(volume ->
             volume.tags().contains(tag())

@@ -1,11 +1,11 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
@@ -15,7 +15,7 @@ import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.MigrationSettings;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -60,7 +60,7 @@ public record VolumeMigrator(
     ///
     /// @throws StorageSystemException if it could not
     /// @throws IOException if the configuration or state cannot be accessed
-    void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException;
+    void checkWritable(List<ConfigSourceFile> sources) throws StorageSystemException, IOException;
 
     /// Opens a host without contacting it.
     ///
@@ -77,7 +77,7 @@ public record VolumeMigrator(
     /// @throws StorageSystemException if the work fails
     /// @throws IOException if the configuration or state cannot be accessed
     /// @throws InterruptedException if the thread is interrupted
-    <T> T within(Endpoints endpoints, Work<RunContext, T> work)
+    <T> T within(Endpoints endpoints, Work<JobRunContext, T> work)
         throws StorageSystemException, IOException, InterruptedException;
 
     /// Called when waiting for a lock starts.
@@ -90,7 +90,7 @@ public record VolumeMigrator(
     /// Returns the edited files.
     ///
     /// @throws StorageSystemException if the edit is invalid
-    List<ConfigFileText> of(PolicyEditor editor) throws StorageSystemException;
+    List<ConfigSourceFile> of(PolicyEditor editor) throws StorageSystemException;
   }
 
   /// Work with something that is open meanwhile.
@@ -165,7 +165,7 @@ public record VolumeMigrator(
     var id = VolumeMigration.newId(moving.name(), random);
     var unlisted = target.address().map(_ -> VolumeMigration.ownHost(id, target.host()));
     var host = environment.open(editor.configuration(), unlisted.orElse(target.host()));
-    var there = CopyTarget.on(host, target.pool());
+    var there = SnapshotCopyTarget.on(host, target.pool());
     MigrationRun.checkElsewhere(names.inventory(), moving, there);
     var name = target.name() == null ? moving.name() : target.name();
     var settings = new MigrationSettings(moving.uuid(), name, unlisted, target.address());
@@ -186,7 +186,7 @@ public record VolumeMigrator(
         });
   }
 
-  private static Configuration read(List<ConfigFileText> sources) throws StorageSystemException {
+  private static Configuration read(List<ConfigSourceFile> sources) throws StorageSystemException {
     return switch (new ConfigurationReader().read(sources)) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) ->
@@ -261,7 +261,7 @@ public record VolumeMigrator(
   ///   failed
   /// @throws IOException if the configuration or state cannot be accessed
   /// @throws InterruptedException if the thread is interrupted
-  public MovedVolume finish(
+  public MigrationResult finish(
       Endpoints endpoints,
       Optional<CommandHook> stop,
       Duration timeout,
@@ -270,7 +270,7 @@ public record VolumeMigrator(
     try (var locks = lock(endpoints, MigrationLocks.all(endpoints.migration()))) {
       checkRemovable(endpoints.migration());
       var moved =
-          MovedVolume.of(
+          MigrationResult.of(
               endpoints,
               run(
                   endpoints,

@@ -1,14 +1,14 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
-import io.lumeo.agent.forecast.GrowthForecasts;
+import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
 import io.lumeo.agent.forecast.SizeIncreaseDetector;
@@ -18,9 +18,9 @@ import io.lumeo.alerts.AlertDetails;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.Silence;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
-import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
@@ -29,7 +29,7 @@ import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.reports.ReportData;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -57,13 +57,13 @@ public final class AgentMonitoring implements MonitoringListener {
   private final HostMonitorRegistry monitors;
   private final SnapshotSpaceJob snapshots;
   private final ForecastJob forecasts;
-  private final GrowthForecasts growthForecasts;
+  private final AutoExtendForecasts growthForecasts;
   private final AlertEngine alerting;
   private final HealthCheckJob checks;
   private final AlertEvaluationJob alerts;
   private final ReportScheduler reports;
-  private final MetricsJob metrics;
-  private final MetricsPage page;
+  private final MetricsEndpointJob metrics;
+  private final PrometheusMetricsPage page;
   private final InstantSource clock;
   private final Supplier<Configuration> configuration;
   private final List<PeriodicJob> jobs;
@@ -81,10 +81,10 @@ public final class AgentMonitoring implements MonitoringListener {
     var database = state.database();
     configuration = state.configuration();
     var channels =
-        new ChannelContext(
-            state.secrets()::read, new ChannelProgramRunner(environment.programs()), state.time());
-    Consumer<DeliveryAttempt> log = delivery -> recordIfGivenUp(state.audit(), delivery);
-    page = new MetricsPage();
+        new NotificationChannelContext(
+            state.secrets()::read, new NotificationChannelProgramRunner(environment.programs()), state.time());
+    Consumer<NotificationDeliveryAttempt> log = delivery -> recordIfGivenUp(state.audit(), delivery);
+    page = new PrometheusMetricsPage();
     clock = state.time();
     samples = TimeSeriesStore.open(database);
     monitors = new HostMonitorRegistry(samples, environment.disks());
@@ -94,7 +94,7 @@ public final class AgentMonitoring implements MonitoringListener {
     forecasts =
         new ForecastJob(monitors, samples, state.audit()::find, changes, rules, configuration);
     growthForecasts =
-        new GrowthForecasts(monitors::status, forecasts::forecast, changes, state.time());
+        new AutoExtendForecasts(monitors::status, forecasts::forecast, changes, state.time());
     var baselines = new IopsBaselineJob(monitors, samples, environment.zone());
     alerting =
         new AlertEngine(
@@ -116,7 +116,7 @@ public final class AgentMonitoring implements MonitoringListener {
             baselines::usual);
     reports =
         new ReportScheduler(sources, ReportStore.open(database), channels, log, configuration);
-    metrics = new MetricsJob(page, state.time(), configuration);
+    metrics = new MetricsEndpointJob(page, state.time(), configuration);
     jobs =
         List.of(
             new IntervalJob("samples", Duration.ofMinutes(15), samples::rollUp),
@@ -149,8 +149,8 @@ public final class AgentMonitoring implements MonitoringListener {
   }
 
   /// Records abandoned deliveries in the audit log, since nothing else reports them.
-  private static void recordIfGivenUp(AuditLog audit, DeliveryAttempt delivery) {
-    if (delivery.result() != DeliveryAttempt.Result.GIVEN_UP) {
+  private static void recordIfGivenUp(AuditLog audit, NotificationDeliveryAttempt delivery) {
+    if (delivery.result() != NotificationDeliveryAttempt.Result.GIVEN_UP) {
       return;
     }
     var reason =
@@ -219,12 +219,12 @@ public final class AgentMonitoring implements MonitoringListener {
   }
 
   @Override
-  public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+  public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
     return growthForecasts.fillBytesPerHour(system, uuid, target);
   }
 
   @Override
-  public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+  public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
     return growthForecasts.timeToFull(system, uuid, target);
   }
 

@@ -3,21 +3,21 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.change.PendingChange;
+import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.agent.forecast.ForecastJob;
-import io.lumeo.agent.forecast.GrowthRuleSet;
+import io.lumeo.agent.forecast.AutoExtendRuleSet;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
-import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.health.RemedyAdvisor;
 import java.io.IOException;
@@ -39,9 +39,9 @@ final class AlertEvaluationJob implements PeriodicJob {
   private final AgentState state;
   private final Inputs inputs;
   private final AlertEngine alerting;
-  private final MetricsPage page;
+  private final PrometheusMetricsPage page;
   private final OperationMetrics operations;
-  private final PolicyPingSender pings;
+  private final DeadMansSwitchSender pings;
   private final ReentrantLock evaluating = new ReentrantLock();
   private volatile boolean isAuditLogAltered;
 
@@ -55,14 +55,14 @@ final class AlertEvaluationJob implements PeriodicJob {
       IopsBaselineJob baselines,
       String version) {}
 
-  AlertEvaluationJob(AgentState state, Inputs inputs, AlertEngine alerting, MetricsPage page)
-      throws StateException {
+  AlertEvaluationJob(AgentState state, Inputs inputs, AlertEngine alerting, PrometheusMetricsPage page)
+      throws StateDatabaseException {
     this.state = state;
     this.inputs = inputs;
     this.alerting = alerting;
     this.page = page;
     this.operations = new OperationMetrics(state.audit()::find, state.time().instant());
-    this.pings = PolicyPingSender.open(state.database(), state.runs(), alerting::ping);
+    this.pings = DeadMansSwitchSender.open(state.database(), state.runs(), alerting::ping);
   }
 
   /// The rules, channels and ping addresses of a configuration.
@@ -81,7 +81,7 @@ final class AlertEvaluationJob implements PeriodicJob {
   void verifyAuditLog() throws IOException {
     var found = state.audit().verify();
     if (found instanceof AuditChainStatus.Intact intact) {
-      PendingChange.closeAbandoned(state.audit(), intact.withoutOutcome());
+      PendingAuditedChange.closeAbandoned(state.audit(), intact.withoutOutcome());
     }
     isAuditLogAltered = found instanceof AuditChainStatus.Broken;
   }
@@ -169,7 +169,7 @@ final class AlertEvaluationJob implements PeriodicJob {
     }
     seen.addAll(policies.selections(current.hosts()));
     var hosts = current.hosts().stream().map(HostSettings::name).toList();
-    seen.addAll(new GrowthRuleSet(current.growth()).selections(hosts, inventories));
+    seen.addAll(new AutoExtendRuleSet(current.growth()).selections(hosts, inventories));
     var shortage = state.audit().reserve().shortage();
     var isBroken = shortage.isPresent() || isAuditLogBroken(hosts);
     seen.add(Metric.AUDIT_LOG_BROKEN.of(Map.of(), isBroken).because(shortage.orElse("")));

@@ -91,8 +91,8 @@ record BenchmarkLimits(List<TuningResult> results) {
   }
 
   /// The past and forecast load of the machine's volumes, without idle ones and unmeasured layouts.
-  List<IoDemand> demands(Inventory inventory, TimeSeriesStore samples, Instant now) {
-    var demands = new ArrayList<IoDemand>();
+  List<IoUtilization> demands(Inventory inventory, TimeSeriesStore samples, Instant now) {
+    var demands = new ArrayList<IoUtilization>();
     for (var volume : inventory.volumes()) {
       limit(volume)
           .flatMap(limit -> demand(inventory.system(), volume, limit, samples, now))
@@ -134,7 +134,7 @@ record BenchmarkLimits(List<TuningResult> results) {
         .orElse(0);
   }
 
-  private static Optional<IoDemand> demand(
+  private static Optional<IoUtilization> demand(
       String system, Volume volume, Limit limit, TimeSeriesStore samples, Instant now) {
     // Reads and writes share the device: half its read limit leaves half its write limit.
     var shares = new TreeMap<Instant, Double>();
@@ -149,7 +149,7 @@ record BenchmarkLimits(List<TuningResult> results) {
       return Optional.empty();
     }
     return Optional.of(
-        new IoDemand(
+        new IoUtilization(
             volume.uuid(),
             limit.layout(),
             busiest.getLast().value(),

@@ -5,7 +5,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.Configuration;
@@ -101,7 +101,7 @@ final class HealthCheckJob implements PeriodicJob {
         Stream.concat(
                 inventory.pools().stream().map(Pool::health),
                 inventory.volumes().stream().map(Volume::health))
-            .filter(health -> DisplayStatus.of(health) != DisplayStatus.OK)
+            .filter(health -> DisplayedHealthStatus.of(health) != DisplayedHealthStatus.OK)
             .toList();
     return !now.equals(Objects.requireNonNullElse(unhealthy.put(host.host(), now), List.of()));
   }

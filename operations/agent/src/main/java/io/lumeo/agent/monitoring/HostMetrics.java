@@ -10,15 +10,15 @@ import static io.lumeo.alerts.metrics.StorageMetrics.labels;
 import static io.lumeo.alerts.metrics.StorageMetrics.with;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.GrowthRuleSet;
+import io.lumeo.agent.forecast.AutoExtendRuleSet;
 import io.lumeo.agent.forecast.HostForecast;
-import io.lumeo.agent.forecast.ScenarioEvaluator;
+import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.forecasts.ExhaustionForecast;
-import io.lumeo.forecasts.PerformanceRule.IopsDrop;
+import io.lumeo.forecasts.SlowDeviceRule.IopsDrop;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.WhatIfForecast;
 import io.lumeo.forecasts.trend.BurstFillRate;
@@ -82,7 +82,7 @@ final class HostMetrics {
       return StorageMetrics.unreachable(host.host(), last == null ? null : last.takenAt(), now);
     }
     var reading = new HostMetrics(poll, now);
-    reading.growth(new GrowthRuleSet(growth));
+    reading.growth(new AutoExtendRuleSet(growth));
     reading.bursts(host.burns());
     outlook.ifPresent(reading::forecast);
     reading.loads(host, baselines);
@@ -92,7 +92,7 @@ final class HostMetrics {
 
   /// The volume group also needs free space for Lumeo's own extensions. Metadata that is extended
   /// automatically needs no alert.
-  private void growth(GrowthRuleSet terms) {
+  private void growth(AutoExtendRuleSet terms) {
     var required = terms.spaceForNextSteps(inventory);
     for (var pool : inventory.pools()) {
       var requiredBytes = required.get(pool.uuid());
@@ -202,7 +202,7 @@ final class HostMetrics {
 
   /// Adds to a pool's alerts how much space its snapshots take.
   private void relief(String pool, WhatIfForecast help) {
-    var reason = "its snapshots use space: " + ScenarioEvaluator.text(help);
+    var reason = "its snapshots use space: " + WhatIfScenarioEvaluator.text(help);
     seen.replaceAll(any ->
         RELIEVED.contains(any.metric()) && any.subject().equals(pool) ? any.because(reason) : any);
   }

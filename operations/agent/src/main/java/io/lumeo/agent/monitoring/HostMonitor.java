@@ -1,7 +1,7 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskLoadSample;
@@ -37,7 +37,7 @@ final class HostMonitor {
   private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
   private Map<String, DiskCounters> counters = Map.of();
   private Instant countedAt = Instant.EPOCH;
-  private List<ResourceUsage> capacities = List.of();
+  private List<CapacityUsage> capacities = List.of();
   private @Nullable Inventory inventory;
   private volatile @Nullable HostStatus status;
 
@@ -65,7 +65,7 @@ final class HostMonitor {
   private MetricsPoll onPoll(PollResult.Success seen) {
     inventory = seen.inventory();
     var current = seen.inventory().withUsage(seen.usage());
-    capacities = ResourceUsage.of(current);
+    capacities = CapacityUsage.of(current);
     var values = usageValues(current);
     remember(values, current.takenAt(), seen.at());
     var problem = "";

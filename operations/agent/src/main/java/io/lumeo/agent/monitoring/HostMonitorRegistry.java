@@ -1,6 +1,6 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollListener;
 import io.lumeo.agent.PollResult;

@@ -1,7 +1,7 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.forecast.ResourceUsage;
+import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.DiskLoadSample;
 import io.lumeo.forecasts.SeriesKey;
@@ -48,7 +48,7 @@ public record HostStatus(
 
   /// The fill rates that recent samples show.
   static Map<SeriesKey, BurstFillRate> burns(
-      List<ResourceUsage> capacities, Map<SeriesKey, List<TimeSeriesSample>> used, Instant now) {
+      List<CapacityUsage> capacities, Map<SeriesKey, List<TimeSeriesSample>> used, Instant now) {
     var burns = new HashMap<SeriesKey, BurstFillRate>();
     for (var capacity : capacities) {
       var recent = used.get(capacity.series());

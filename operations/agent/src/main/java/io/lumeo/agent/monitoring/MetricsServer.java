@@ -1,6 +1,6 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
@@ -10,7 +10,7 @@ import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
-import io.lumeo.http.ServerExchange;
+import io.lumeo.http.HttpServerExchange;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,12 +32,12 @@ final class MetricsServer implements AutoCloseable {
 
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.API, HttpLimits.DEFAULT, Set.of());
-  private final Deque<ServerExchange> scrapes = new ConcurrentLinkedDeque<>();
+  private final Deque<HttpServerExchange> scrapes = new ConcurrentLinkedDeque<>();
   private final ApiRoute metrics;
   private final RequestRouter router;
   private int port;
 
-  private MetricsServer(MetricsPage page, InstantSource clock) {
+  private MetricsServer(PrometheusMetricsPage page, InstantSource clock) {
     metrics = ApiRoute.of("GET", "/metrics", "the metrics", _ -> render(page, clock)).permitAll();
     var health =
         ApiRoute.of("GET", "/health", "liveness", _ -> ApiResponse.ok(Map.of("status", "ok")));
@@ -48,7 +48,7 @@ final class MetricsServer implements AutoCloseable {
   ///
   /// @param port 0 for any that is free
   /// @throws IOException if the port is taken, naming it
-  static MetricsServer open(int port, MetricsPage page, InstantSource clock) throws IOException {
+  static MetricsServer open(int port, PrometheusMetricsPage page, InstantSource clock) throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     var opened = new MetricsServer(page, clock);
     try {
@@ -70,11 +70,11 @@ final class MetricsServer implements AutoCloseable {
         : match.route().handle(call);
   }
 
-  private ApiResponse scrape(RequestContext call, ServerExchange exchange) throws IOException {
+  private ApiResponse scrape(RequestContext call, HttpServerExchange exchange) throws IOException {
     scrapes.add(exchange);
     exchange.onClose(() -> scrapes.remove(exchange));
     if (scrapes.size() > MAX_SCRAPES) {
-      Optional.ofNullable(scrapes.poll()).ifPresent(ServerExchange::disconnect);
+      Optional.ofNullable(scrapes.poll()).ifPresent(HttpServerExchange::disconnect);
     }
     synchronized (this) { // one page is rendered at a time
       if (!scrapes.contains(exchange)) {
@@ -86,11 +86,11 @@ final class MetricsServer implements AutoCloseable {
   }
 
   /// On a platform thread: the agent's own work needs the virtual ones.
-  private static ApiResponse render(MetricsPage page, InstantSource clock) {
+  private static ApiResponse render(PrometheusMetricsPage page, InstantSource clock) {
     var text =
         CompletableFuture.supplyAsync(
             () -> page.text(clock.instant()), Thread.ofPlatform().daemon().name("metrics")::start);
-    return ApiResponse.of(200, MetricsPage.CONTENT_TYPE, text.join());
+    return ApiResponse.of(200, PrometheusMetricsPage.CONTENT_TYPE, text.join());
   }
 
   int port() {
@@ -99,7 +99,7 @@ final class MetricsServer implements AutoCloseable {
 
   @Override
   public void close() {
-    scrapes.forEach(ServerExchange::disconnect);
+    scrapes.forEach(HttpServerExchange::disconnect);
     server.close();
   }
 }

@@ -3,21 +3,21 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
-import io.lumeo.agent.forecast.GrowthForecasts;
+import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
-import io.lumeo.agent.forecast.ResourceUsage;
-import io.lumeo.agent.forecast.ScenarioEvaluator;
+import io.lumeo.agent.forecast.CapacityUsage;
+import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertStore;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.CommandRunner;
@@ -95,17 +95,17 @@ public record OnDemandMonitoring(
       HostForecast forecast, Pool pool, WhatIfScenario scenario, Instant now) {
     return inventory(forecast.host())
         .flatMap(inventory ->
-            new ScenarioEvaluator(configuration, inventory, forecast, now).whatIf(pool, scenario));
+            new WhatIfScenarioEvaluator(configuration, inventory, forecast, now).whatIf(pool, scenario));
   }
 
   /// Describes how to free space in a pool; empty if no way is known.
   public static Optional<String> relief(HostForecast forecast, Pool pool) {
-    return Optional.ofNullable(forecast.relief().get(pool.uuid())).map(ScenarioEvaluator::text);
+    return Optional.ofNullable(forecast.relief().get(pool.uuid())).map(WhatIfScenarioEvaluator::text);
   }
 
   /// The load of a host's volumes relative to their limits; empty unless `lumeo tune layout` has
   /// measured these.
-  public List<IoDemand> demands(String host, Instant now) {
+  public List<IoUtilization> demands(String host, Instant now) {
     var samples = TimeSeriesStore.openReadOnly(database);
     var measured = BenchmarkLimits.all(database);
     return status(host)
@@ -137,7 +137,7 @@ public record OnDemandMonitoring(
       hosts.put(host.host(), withHistory(host, samples));
       forecast(host.host(), now).ifPresent(outlook -> outlooks.put(host.host(), outlook));
     }
-    return new GrowthForecasts(
+    return new AutoExtendForecasts(
         host -> Optional.ofNullable(hosts.get(host)),
         host -> Optional.ofNullable(outlooks.get(host)),
         ChangeRateStore.view(database),
@@ -148,7 +148,7 @@ public record OnDemandMonitoring(
     if (!(host.lastPoll() instanceof PollResult.Success poll)) {
       return host;
     }
-    var capacities = ResourceUsage.of(poll.inventory().withUsage(poll.usage()));
+    var capacities = CapacityUsage.of(poll.inventory().withUsage(poll.usage()));
     var used = new HashMap<SeriesKey, List<TimeSeriesSample>>();
     for (var capacity : capacities) {
       if (capacity.resource() != CapacityKind.FILE_SYSTEM) {
@@ -179,7 +179,7 @@ public record OnDemandMonitoring(
         new ReportBuilder.Sources(
             database,
             AuditIndex.view(database)::find,
-            RunHistory.view(database),
+            JobRunHistory.view(database),
             ProblemStore.view(database),
             TimeSeriesStore.openReadOnly(database),
             this::statuses,
@@ -198,12 +198,12 @@ public record OnDemandMonitoring(
   /// Sends a message that says it is a test, at once and without retries. Needs no state file.
   ///
   /// @param programs runs the programs of command channels
-  public static DeliveryAttempt test(
+  public static NotificationDeliveryAttempt test(
       NotificationChannel channel,
       SecretReader secrets,
       CommandRunner programs,
       InstantSource clock) {
     return channel.test(
-        new ChannelContext(secrets::read, new ChannelProgramRunner(programs), clock));
+        new NotificationChannelContext(secrets::read, new NotificationChannelProgramRunner(programs), clock));
   }
 }

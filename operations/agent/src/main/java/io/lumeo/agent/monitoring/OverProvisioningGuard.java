@@ -1,10 +1,10 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.change.AdmissionCheck;
-import io.lumeo.agent.forecast.GrowthRuleSet;
+import io.lumeo.agent.forecast.AutoExtendRuleSet;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Forecaster;
-import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.OverProvisioningRatio;
 import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
@@ -71,9 +71,9 @@ public record OverProvisioningGuard(Configuration configuration, Optional<StateD
       return new AdmissionCheck.Allowed();
     }
     var limits = configuration.overProvisioning();
-    var terms = new GrowthRuleSet(configuration.growth());
+    var terms = new AutoExtendRuleSet(configuration.growth());
     var admission =
-        OverProvisioning.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
+        OverProvisioningRatio.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
             .admit(
                 promise.bytes() * promise.replicas().applyAsInt(pool.get().traits()),
                 pool.get().data().freeBytes(),

@@ -3,15 +3,15 @@ package io.lumeo.agent.monitoring;
 import static io.lumeo.alerts.metrics.StorageMetrics.seconds;
 
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.runs.CopyStatus;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.SnapshotTags;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param runs which runs were made, and how they ended
 /// @param policies the configured ones
-record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
+record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
   /// How long a run may take before it is overdue.
   static final Duration GRACE = Duration.ofMinutes(10);
 
@@ -61,7 +61,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
       @Nullable Instant lastVerified,
       Instant overdueAt,
       int snapshots,
-      List<CopyStatus> copies) {
+      List<SnapshotCopyStatus> copies) {
     boolean isOverdue(Instant now) {
       return now.isAfter(overdueAt);
     }
@@ -83,17 +83,17 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
   }
 
   private boolean hasLeft(PolicyState state, String host, Instant now) {
-    return runs.selected(RecurringTask.snapshot(state.policy().id()), host)
+    return runs.selected(RecurringHostJob.snapshot(state.policy().id()), host)
             .equals(OptionalInt.of(0))
         && state.isOverdue(now.minus(MISSED_FOR));
   }
 
   private Optional<PolicyState> state(
       PolicySettings policy, String host, @Nullable Inventory inventory) {
-    var task = RecurringTask.snapshot(policy.id());
+    var task = RecurringHostJob.snapshot(policy.id());
     return runs.firstSeen(task, host)
         .map(begunAt -> {
-          var last = runs.lastSuccess(task, host).map(RunRecord::begunAt);
+          var last = runs.lastSuccess(task, host).map(JobRunRecord::begunAt);
           var timetable = policy.timetable().of(policy.id());
           return new PolicyState(
               policy,
@@ -102,7 +102,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
               lastVerified(policy.id(), host),
               timetable.overdueAt(last.orElse(begunAt), GRACE),
               inventory == null ? 0 : (int) snapshots(policy.id(), inventory).count(),
-              CopyStatus.of(runs, policy, host));
+              SnapshotCopyStatus.of(runs, policy, host));
         });
   }
 
@@ -114,7 +114,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
 
   private Optional<PolicyState> state(PolicySettings ofCopies, Inventory inventory, Instant now) {
     var host = inventory.system();
-    var verification = RecurringTask.verification(ofCopies.id());
+    var verification = RecurringHostJob.verification(ofCopies.id());
     return snapshots(ofCopies.id(), inventory)
         .map(Volume::createdAt)
         .flatMap(Stream::ofNullable)
@@ -131,9 +131,9 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
   }
 
   private @Nullable Instant lastVerified(String policy, String host) {
-    return runs.lastSuccess(RecurringTask.verification(policy), host)
-        .flatMap(RunRecord::end)
-        .map(RunRecord.End::at)
+    return runs.lastSuccess(RecurringHostJob.verification(policy), host)
+        .flatMap(JobRunRecord::end)
+        .map(JobRunRecord.End::at)
         .orElse(null);
   }
 
@@ -176,7 +176,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
       seen.add(
           Metric.POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS.of(labels, seconds(state.lastSuccess())));
     }
-    var failed = runs.lastEnded(RecurringTask.snapshot(id), host).filter(run -> !run.succeeded());
+    var failed = runs.lastEnded(RecurringHostJob.snapshot(id), host).filter(run -> !run.succeeded());
     var failure = reason(problems, ProblemCode.SNAPSHOT_RUN_FAILED, id).orElse("");
     seen.add(Metric.POLICY_FAILED.of(labels, failed.isPresent()).because(failure));
     if (state.policy().verification().isPresent()) {
@@ -195,7 +195,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
       seen.add(Metric.COPIED_UP_TO_TIMESTAMP_SECONDS.of(route, seconds(upTo)));
       seen.add(flag(Metric.COPY_FAILED, route, uncopied));
     }
-    for (var count : runs.counts(RecurringTask.snapshot(id), host).entrySet()) {
+    for (var count : runs.counts(RecurringHostJob.snapshot(id), host).entrySet()) {
       var result =
           StorageMetrics.with(labels, "result", count.getKey().name().toLowerCase(Locale.ROOT));
       seen.add(Metric.POLICY_RUNS_TOTAL.of(result, count.getValue().doubleValue()));
@@ -221,17 +221,17 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
   private Set<String> ids() {
     return policies.stream()
         .flatMap(policy ->
-            Stream.concat(Stream.of(policy.id()), policy.copies().stream().map(CopySettings::id)))
+            Stream.concat(Stream.of(policy.id()), policy.copies().stream().map(SnapshotCopySettings::id)))
         .collect(Collectors.toUnmodifiableSet());
   }
 
   /// Whether the latest run did not do all it was for. A run that found nothing verifiable is
   /// neither a failure nor a success.
   private boolean hasFailedToVerify(String policy, String host) {
-    return runs.lastEnded(RecurringTask.verification(policy), host)
-        .flatMap(RunRecord::end)
-        .map(RunRecord.End::result)
-        .filter(result -> result != RunRecord.Result.DONE && result != RunRecord.Result.REFUSED)
+    return runs.lastEnded(RecurringHostJob.verification(policy), host)
+        .flatMap(JobRunRecord::end)
+        .map(JobRunRecord.End::result)
+        .filter(result -> result != JobRunRecord.Result.DONE && result != JobRunRecord.Result.REFUSED)
         .isPresent();
   }
 
@@ -243,7 +243,7 @@ record PolicyMetrics(RunHistory runs, List<PolicySettings> policies) {
       var volumes = 0;
       var isKnown = true;
       for (var host : hosts.stream().map(HostSettings::name).toList()) {
-        var selected = runs.selected(RecurringTask.snapshot(policy.id()), host);
+        var selected = runs.selected(RecurringHostJob.snapshot(policy.id()), host);
         volumes += selected.orElse(0);
         isKnown &= selected.isPresent() || !mayMatch(policy, host);
       }

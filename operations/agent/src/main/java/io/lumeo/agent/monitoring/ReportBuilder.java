@@ -1,7 +1,7 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
@@ -19,8 +19,8 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ReportSettings.Content;
 import io.lumeo.forecasts.CapacityRequirement;
-import io.lumeo.forecasts.PerformanceRule.HighLatency;
-import io.lumeo.forecasts.PerformanceRule.IopsDrop;
+import io.lumeo.forecasts.SlowDeviceRule.HighLatency;
+import io.lumeo.forecasts.SlowDeviceRule.IopsDrop;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
@@ -34,7 +34,7 @@ import io.lumeo.reports.HostReport;
 import io.lumeo.reports.PolicyReport;
 import io.lumeo.reports.PoolUsageTrend;
 import io.lumeo.reports.ReportData;
-import io.lumeo.reports.ReportedAction;
+import io.lumeo.reports.ReportActivityEntry;
 import io.lumeo.reports.ReportedBenchmark;
 import io.lumeo.reports.ReportedProblem;
 import io.lumeo.state.StateDatabase;
@@ -86,7 +86,7 @@ final class ReportBuilder {
   record Sources(
       StateDatabase database,
       Function<AuditQuery, List<AuditRecord>> audit,
-      RunHistory runs,
+      JobRunHistory runs,
       ProblemStore problems,
       TimeSeriesStore samples,
       Supplier<List<HostStatus>> hosts,
@@ -391,8 +391,8 @@ final class ReportBuilder {
   }
 
   /// The latest ones. Records are read page by page, as a week may have many thousands.
-  private List<ReportedAction> actions() {
-    var actions = new ArrayList<ReportedAction>();
+  private List<ReportActivityEntry> actions() {
+    var actions = new ArrayList<ReportActivityEntry>();
     var query = ForecastJob.since(from).withLimit(MAX_ACTIONS);
     while (actions.size() < MAX_ACTIONS) {
       var page = sources.audit().apply(query);
@@ -410,9 +410,9 @@ final class ReportBuilder {
     return actions;
   }
 
-  private ReportedAction action(AuditRecord record) {
+  private ReportActivityEntry action(AuditRecord record) {
     var entry = record.entry();
-    return new ReportedAction(
+    return new ReportActivityEntry(
         record.time(),
         entry.system(),
         entry.actor(),

@@ -2,13 +2,13 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.monitoring.ReportStore.PendingDelivery;
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
-import io.lumeo.alerts.channel.ChannelContext;
-import io.lumeo.alerts.channel.DeliveryAttempt;
-import io.lumeo.alerts.channel.DeliveryException;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationDeliveryException;
 import io.lumeo.alerts.channel.Email;
 import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SmtpChannel;
@@ -18,8 +18,8 @@ import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.ScheduledRunPlanner;
-import io.lumeo.reports.HtmlReport;
-import io.lumeo.reports.MarkdownReport;
+import io.lumeo.reports.HtmlReportRenderer;
+import io.lumeo.reports.MarkdownReportRenderer;
 import io.lumeo.reports.ReportData;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,16 +57,16 @@ final class ReportScheduler implements PeriodicJob {
 
   private final ReportBuilder.Sources sources;
   private final ReportStore store;
-  private final ChannelContext channels;
-  private final Consumer<DeliveryAttempt> log;
+  private final NotificationChannelContext channels;
+  private final Consumer<NotificationDeliveryAttempt> log;
   private final Supplier<Configuration> configuration;
 
   /// @param log notified of each attempt to send a report
   ReportScheduler(
       ReportBuilder.Sources sources,
       ReportStore store,
-      ChannelContext channels,
-      Consumer<DeliveryAttempt> log,
+      NotificationChannelContext channels,
+      Consumer<NotificationDeliveryAttempt> log,
       Supplier<Configuration> configuration) {
     this.sources = sources;
     this.store = store;
@@ -125,8 +125,8 @@ final class ReportScheduler implements PeriodicJob {
     var from =
         store.previous(report.name(), run.scheduledAt()).orElseGet(() -> now.minus(FIRST_PERIOD));
     var data = generate(current, report, from, now);
-    var html = HtmlReport.render(data);
-    var markdown = MarkdownReport.render(data);
+    var html = HtmlReportRenderer.render(data);
+    var markdown = MarkdownReportRenderer.render(data);
     var text =
         switch (report.format()) {
           case HTML -> html;
@@ -170,7 +170,7 @@ final class ReportScheduler implements PeriodicJob {
                 .orElseThrow(() ->
                     new IllegalArgumentException(
                         "the configuration has no report '%s'".formatted(name.get())));
-    var text = HtmlReport.render(generate(current, settings, now.minus(period), now));
+    var text = HtmlReportRenderer.render(generate(current, settings, now.minus(period), now));
     var run = new PolicyRunKey(settings.name(), now.truncatedTo(ChronoUnit.MILLIS));
     var file = directory(current).write(run, ReportSettings.Format.HTML, text);
     store.generated(
@@ -217,7 +217,7 @@ final class ReportScheduler implements PeriodicJob {
         current.channels().stream().filter(any -> any.name().equals(post.channel())).findFirst();
     int retries = channel.map(NotificationChannel::retries).orElse(0);
     var delivery =
-        DeliveryAttempt.attempt(
+        NotificationDeliveryAttempt.attempt(
             post.channel(),
             post.message(),
             post.attempts() + 1,
@@ -231,11 +231,11 @@ final class ReportScheduler implements PeriodicJob {
   }
 
   private void send(@Nullable NotificationChannel channel, PendingDelivery post, Instant now)
-      throws DeliveryException {
+      throws NotificationDeliveryException {
     switch (channel) {
-      case null -> throw DeliveryException.permanent("the channel no longer exists");
+      case null -> throw NotificationDeliveryException.permanent("the channel no longer exists");
       case AlertmanagerChannel _ ->
-          throw DeliveryException.permanent("Alertmanager accepts alerts, not reports");
+          throw NotificationDeliveryException.permanent("Alertmanager accepts alerts, not reports");
       case SmtpChannel smtp ->
           smtp.send(
               new Email(post.message(), post.subject(), post.markdown(), post.html()), channels);
@@ -244,11 +244,11 @@ final class ReportScheduler implements PeriodicJob {
   }
 
   /// The message for channels other than mail: that a report exists, and where.
-  private static AlertMessage message(PendingDelivery post, Instant now) {
+  private static AlertNotificationBatch message(PendingDelivery post, Instant now) {
     var text =
         new AlertText(post.subject(), "The report is stored in " + post.file() + ".", List.of());
     var notice =
         AlertNotification.info("Report", Map.of("report", post.message()), text, post.generated());
-    return new AlertMessage(post.message(), now, List.of(notice));
+    return new AlertNotificationBatch(post.message(), now, List.of(notice));
   }
 }

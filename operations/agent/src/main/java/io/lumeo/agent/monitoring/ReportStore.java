@@ -1,7 +1,7 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,8 +63,8 @@ final class ReportStore {
     this.database = database;
   }
 
-  /// @throws StateException if a newer version wrote the state file
-  static ReportStore open(StateDatabase database) throws StateException {
+  /// @throws StateDatabaseException if a newer version wrote the state file
+  static ReportStore open(StateDatabase database) throws StateDatabaseException {
     database.migrate("reports", SCRIPTS);
     return new ReportStore(database);
   }

@@ -37,7 +37,7 @@ public final class AgentProcess {
     var ended = new CountDownLatch(1);
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
-    var reloads = new PendingReload();
+    var reloads = new PendingConfigReload();
     signals.accept("HUP", reloads::request);
     signals.accept(SignalHandlers.RELOAD, reloads::request);
     try (var agent = Agent.open(file, dependencies);

@@ -1,7 +1,7 @@
 package io.lumeo.agent.process;
 
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -71,9 +71,9 @@ public final class ClockJumpDetector {
 
   /// Opens a detector that resumes from the stored state.
   ///
-  /// @throws StateException if a newer program wrote the state file
+  /// @throws StateDatabaseException if a newer program wrote the state file
   public static ClockJumpDetector open(TimeSource time, StateDatabase database)
-      throws StateException {
+      throws StateDatabaseException {
     database.migrate("clock", SCRIPTS);
     var detector = new ClockJumpDetector(time, known -> write(database, known));
     database

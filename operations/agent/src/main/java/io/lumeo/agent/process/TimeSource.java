@@ -32,6 +32,6 @@ public interface TimeSource extends InstantSource {
 
   /// The real system clock.
   static TimeSource system() {
-    return new SystemTime();
+    return new SystemTimeSource();
   }
 }

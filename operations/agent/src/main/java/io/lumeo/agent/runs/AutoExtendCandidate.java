@@ -2,11 +2,11 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.GrowthDecision;
-import io.lumeo.policies.GrowthInputs;
-import io.lumeo.policies.GrowthPolicy;
+import io.lumeo.policies.AutoExtendDecision;
+import io.lumeo.policies.AutoExtendInputs;
+import io.lumeo.policies.AutoExtendPolicy;
 import io.lumeo.policies.GrowthRule;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
 import io.lumeo.storage.Inventory;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// @param uuid of the pool or volume
 /// @param group the uuid of the pool whose free space it grows into
 public record AutoExtendCandidate(
-    GrowthSettings settings, GrowthRule rule, String uuid, String group, GrowthInputs facts) {
+    GrowthSettings settings, GrowthRule rule, String uuid, String group, AutoExtendInputs facts) {
 
   /// The default threshold for pool metadata.
   private static final int METADATA_THRESHOLD_PERCENT = 70;
@@ -96,14 +96,14 @@ public record AutoExtendCandidate(
   }
 
   /// Decides whether to extend at `now`.
-  public GrowthDecision decide(Instant now) {
-    return GrowthPolicy.decide(facts, rule, now);
+  public AutoExtendDecision decide(Instant now) {
+    return AutoExtendPolicy.decide(facts, rule, now);
   }
 
   /// Decides as if the object were full, to check that it could grow.
-  public GrowthDecision decideWhenFull(Instant now) {
+  public AutoExtendDecision decideWhenFull(Instant now) {
     var full = new SpaceUsage(facts.usage().sizeBytes(), facts.usage().sizeBytes());
-    return GrowthPolicy.decide(with(full, facts.backingSpace(), null), rule, now);
+    return AutoExtendPolicy.decide(with(full, facts.backingSpace(), null), rule, now);
   }
 
   /// The free bytes that the next step needs in the volume group, including the reserve; 0 if it
@@ -111,15 +111,15 @@ public record AutoExtendCandidate(
   public long spaceForNextStep() {
     return facts.backingSpace().sizeBytes() == NO_LIMIT_BYTES || !settings.spareDevices().isEmpty()
         ? 0
-        : GrowthPolicy.bytesForNextStep(facts, rule);
+        : AutoExtendPolicy.bytesForNextStep(facts, rule);
   }
 
   /// Returns a copy with the time of the last extension and the spare devices.
   AutoExtendCandidate withHistoryAndSpares(
-      @Nullable Instant lastGrownAt, List<GrowthInputs.SpareDevice> spares) {
+      @Nullable Instant lastGrownAt, List<AutoExtendInputs.SpareDevice> spares) {
     var headroom = facts.backingSpace();
     var wider =
-        new GrowthInputs.BackingSpace(
+        new AutoExtendInputs.BackingSpace(
             headroom.sizeBytes(),
             headroom.freeBytes(),
             headroom.unitBytes(),
@@ -130,9 +130,9 @@ public record AutoExtendCandidate(
         settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
   }
 
-  private GrowthInputs with(
-      SpaceUsage usage, GrowthInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
-    return new GrowthInputs(
+  private AutoExtendInputs with(
+      SpaceUsage usage, AutoExtendInputs.BackingSpace headroom, @Nullable Instant lastGrownAt) {
+    return new AutoExtendInputs(
         facts.target(),
         facts.name(),
         facts.sizeBytes(),
@@ -181,17 +181,17 @@ public record AutoExtendCandidate(
       if (settings == null) {
         return Stream.of();
       }
-      var data = item(settings, pool, GrowthTarget.POOL_DATA, pool.data());
+      var data = item(settings, pool, AutoExtendTargetKind.POOL_DATA, pool.data());
       var metadata = pool.metadata();
       return metadata == null
           ? Stream.of(data)
-          : Stream.of(data, item(settings, pool, GrowthTarget.POOL_METADATA, metadata));
+          : Stream.of(data, item(settings, pool, AutoExtendTargetKind.POOL_METADATA, metadata));
     }
 
     private AutoExtendCandidate item(
-        GrowthSettings settings, Pool pool, GrowthTarget target, SpaceUsage usage) {
+        GrowthSettings settings, Pool pool, AutoExtendTargetKind target, SpaceUsage usage) {
       var group = inventory.rootPool(pool);
-      var isData = target == GrowthTarget.POOL_DATA;
+      var isData = target == AutoExtendTargetKind.POOL_DATA;
       // The spare for repairs is as large as the metadata.
       var inGroup =
           isData
@@ -204,7 +204,7 @@ public record AutoExtendCandidate(
               : metadataRule(settings),
           pool.uuid(),
           group.uuid(),
-          new GrowthInputs(
+          new AutoExtendInputs(
               target,
               inventory.nameOf(pool) + (isData ? " data" : " metadata"),
               usage.sizeBytes(),
@@ -236,13 +236,13 @@ public record AutoExtendCandidate(
       if (settings == null || usage == null || pool == null) {
         return Stream.of();
       }
-      var target = isStore ? GrowthTarget.SNAPSHOT_STORE : GrowthTarget.FILE_SYSTEM;
+      var target = isStore ? AutoExtendTargetKind.SNAPSHOT_STORE : AutoExtendTargetKind.FILE_SYSTEM;
       var group = inventory.rootPool(pool);
       var headroom = pool.isThin() ? unlimited(group) : headroom(pool, volume.layout(), 0);
       // The exception table comes on top of the origin's size.
       Long storeLimit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.unitBytes();
       var facts =
-          new GrowthInputs(
+          new AutoExtendInputs(
               target,
               isStore ? name + " store" : name,
               isStore ? usage.sizeBytes() : volume.sizeBytes(),
@@ -278,14 +278,14 @@ public record AutoExtendCandidate(
                       .equals(volume.fileSystem().mountPoint())));
     }
 
-    private @Nullable Long fillRate(String uuid, GrowthTarget target) {
+    private @Nullable Long fillRate(String uuid, AutoExtendTargetKind target) {
       return forecasts.fillBytesPerHour(host, uuid, target).stream().boxed().findAny().orElse(null);
     }
 
     /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
-    private static GrowthInputs.BackingSpace headroom(
+    private static AutoExtendInputs.BackingSpace headroom(
         Pool group, RaidLayout layout, long spareMetadataBytes) {
-      return new GrowthInputs.BackingSpace(
+      return new AutoExtendInputs.BackingSpace(
           group.data().sizeBytes(),
           group.data().freeBytes(),
           group.unitBytes() * layout.stripes(),
@@ -294,8 +294,8 @@ public record AutoExtendCandidate(
           List.of());
     }
 
-    private static GrowthInputs.BackingSpace unlimited(Pool pool) {
-      return new GrowthInputs.BackingSpace(
+    private static AutoExtendInputs.BackingSpace unlimited(Pool pool) {
+      return new AutoExtendInputs.BackingSpace(
           NO_LIMIT_BYTES, NO_LIMIT_BYTES, pool.unitBytes(), 1, 0, List.of());
     }
   }

@@ -5,16 +5,16 @@ import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
 import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
 import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
 
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.GrowthDecision;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendDecision;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -49,7 +49,7 @@ public final class AutoExtendRun {
   private static final Set<ProblemCode> CODES =
       Set.of(EXTENSION_FAILED, GROUP_CANNOT_EXTEND, POOL_NOT_MONITORED, AUTO_EXTEND_BEYOND_LIMIT);
 
-  private final RunContext context;
+  private final JobRunContext context;
   private final Backoff backoff;
   private final SpareDeviceSelector spares;
   private final HourlyRateLimiter recorded = new HourlyRateLimiter();
@@ -66,14 +66,14 @@ public final class AutoExtendRun {
   private final Set<String> halfGrown = new HashSet<>();
 
   /// The report and start of the current or last run.
-  private RunReport report = new RunReport();
+  private JobRunReport report = new JobRunReport();
 
   private Instant now = Instant.EPOCH;
 
   /// How many objects that run refused to extend despite enough free space.
   private int forbidden;
 
-  public AutoExtendRun(RunContext context) {
+  public AutoExtendRun(JobRunContext context) {
     this.context = context;
     this.backoff = new Backoff(context.state().time(), MAX_BACKOFF);
     this.spares = new SpareDeviceSelector(context.host());
@@ -84,8 +84,8 @@ public final class AutoExtendRun {
   /// @param inventory with the latest usage
   /// @throws IOException if something cannot be recorded; it is not done then
   /// @throws InterruptedException if the thread is interrupted
-  public RunReport run(Inventory inventory) throws IOException, InterruptedException {
-    report = new RunReport();
+  public JobRunReport run(Inventory inventory) throws IOException, InterruptedException {
+    report = new JobRunReport();
     now = context.now();
     forbidden = 0;
     var items = items(inventory, context.configuration().growth());
@@ -113,14 +113,14 @@ public final class AutoExtendRun {
   private void run(AutoExtendCandidate item, Inventory inventory)
       throws IOException, InterruptedException {
     var polled = item.decide(now);
-    if (polled instanceof GrowthDecision.NoAction || polled instanceof GrowthDecision.Delegated) {
+    if (polled instanceof AutoExtendDecision.NoAction || polled instanceof AutoExtendDecision.Delegated) {
       execute(item, polled);
       return;
     }
     var current = inventory;
     var found = Optional.of(item);
     if (!context.isDry()
-        && (report.mayHaveChanged() || !(polled instanceof GrowthDecision.Blocked))) {
+        && (report.mayHaveChanged() || !(polled instanceof AutoExtendDecision.Blocked))) {
       // A poll has only the usage. The volume group's free space may be minutes old, and
       // auto-extend may have been enabled since.
       try {
@@ -128,7 +128,7 @@ public final class AutoExtendRun {
         found = reload(item, current);
       } catch (StorageSystemException failure) {
         if (report.mayHaveChanged()) {
-          report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
+          report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
           return;
         }
         // Continue with the poll's figures: the plan then records what is wrong.
@@ -163,9 +163,9 @@ public final class AutoExtendRun {
     return AuditIndex.view(context.state().database()).find(query).stream().findFirst();
   }
 
-  private void execute(AutoExtendCandidate item, GrowthDecision decision) throws IOException {
+  private void execute(AutoExtendCandidate item, AutoExtendDecision decision) throws IOException {
     switch (decision) {
-      case GrowthDecision.NoAction _ -> {
+      case AutoExtendDecision.NoAction _ -> {
         context.resolve(POOL_NOT_MONITORED, item.name());
         context.resolve(AUTO_EXTEND_BEYOND_LIMIT, item.name());
         backoff.succeeded(item.name());
@@ -176,16 +176,16 @@ public final class AutoExtendRun {
           context.resolve(EXTENSION_FAILED, item.name());
         }
       }
-      case GrowthDecision.Grow grow -> extend(item, grow);
-      case GrowthDecision.AddDevices add -> addDevices(item, add);
-      case GrowthDecision.Blocked blocked -> blocked(item, blocked);
-      case GrowthDecision.Delegated delegated -> delegated(item, delegated);
+      case AutoExtendDecision.Grow grow -> extend(item, grow);
+      case AutoExtendDecision.AddDevices add -> addDevices(item, add);
+      case AutoExtendDecision.Blocked blocked -> blocked(item, blocked);
+      case AutoExtendDecision.Delegated delegated -> delegated(item, delegated);
     }
   }
 
   /// A volume is not extended until its file system fills it. Otherwise one that cannot grow would
   /// use up the group step by step.
-  private void extend(AutoExtendCandidate item, GrowthDecision.Grow grow) throws IOException {
+  private void extend(AutoExtendCandidate item, AutoExtendDecision.Grow grow) throws IOException {
     if (item.growsFileSystem() && !isFilled(item)) {
       var reason =
           "%s; the file system must fill %s before the volume is extended"
@@ -213,7 +213,7 @@ public final class AutoExtendRun {
     return result.isSuccess();
   }
 
-  private ActionResult attempt(AutoExtendCandidate item, String verb, Change change, String reason)
+  private JobActionResult attempt(AutoExtendCandidate item, String verb, Change change, String reason)
       throws IOException {
     var result = report.add(item.name(), context.attempt(intent(item, verb), change, reason));
     if (result.isSuccess()) {
@@ -230,7 +230,7 @@ public final class AutoExtendRun {
   }
 
   /// Adds the spare devices to the volume group, then decides again from the host's new state.
-  private void addDevices(AutoExtendCandidate item, GrowthDecision.AddDevices add)
+  private void addDevices(AutoExtendCandidate item, AutoExtendDecision.AddDevices add)
       throws IOException {
     if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
         || context.isDry()) {
@@ -238,22 +238,22 @@ public final class AutoExtendRun {
     }
     try {
       var reload = reload(item, context.system().inventory());
-      if (reload.isPresent() && reload.get().decide(now) instanceof GrowthDecision.Grow grow) {
+      if (reload.isPresent() && reload.get().decide(now) instanceof AutoExtendDecision.Grow grow) {
         extend(reload.get(), grow);
       }
     } catch (StorageSystemException failure) {
-      report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
+      report.add(item.name(), new JobActionResult.Failed(failure.getMessage(), false));
     }
   }
 
-  private void blocked(AutoExtendCandidate item, GrowthDecision.Blocked blocked)
+  private void blocked(AutoExtendCandidate item, AutoExtendDecision.Blocked blocked)
       throws IOException {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
     var help = blocked.suggestions();
     var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
     context.report(EXTENSION_FAILED, item.name(), reason);
     refuse(item, reason);
-    report.add(item.name(), new ActionResult.Refused(reason));
+    report.add(item.name(), new JobActionResult.Refused(reason));
   }
 
   private void refuse(AutoExtendCandidate item, String reason) throws IOException {
@@ -263,12 +263,12 @@ public final class AutoExtendRun {
   }
 
   /// Configures the system's own extension, then only monitors it.
-  private void delegated(AutoExtendCandidate item, GrowthDecision.Delegated delegated)
+  private void delegated(AutoExtendCandidate item, AutoExtendDecision.Delegated delegated)
       throws IOException {
     // The system extends it now, so Lumeo's earlier failure no longer matters.
     context.resolve(EXTENSION_FAILED, item.name());
     context.resolve(GROUP_CANNOT_EXTEND, item.name());
-    if (item.facts().target() == GrowthTarget.SNAPSHOT_STORE) {
+    if (item.facts().target() == AutoExtendTargetKind.SNAPSHOT_STORE) {
       // Nothing to configure or check, so this is recorded once.
       if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
         context.state().changes().skip(intent(item, DELEGATE), delegated.reason());
@@ -302,7 +302,7 @@ public final class AutoExtendRun {
   }
 
   private void configureAutoExtend(
-      AutoExtendCandidate item, GrowthDecision.Delegated delegated, Pool.AutoExtendRule rule)
+      AutoExtendCandidate item, AutoExtendDecision.Delegated delegated, Pool.AutoExtendRule rule)
       throws IOException {
     var reason =
         "delegated to the storage system, which extends it by %d %% when it is %d %% full"
@@ -318,7 +318,7 @@ public final class AutoExtendRun {
   }
 
   private static @Nullable String describeProblems(
-      GrowthDecision.Delegated delegated, List<String> wrong) {
+      AutoExtendDecision.Delegated delegated, List<String> wrong) {
     return wrong.isEmpty()
         ? null
         : "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));
@@ -326,7 +326,7 @@ public final class AutoExtendRun {
 
   /// An early warning that the next step would not fit, or null.
   private @Nullable String lowSpaceWarning(AutoExtendCandidate item) {
-    return item.decideWhenFull(now) instanceof GrowthDecision.Blocked blocked
+    return item.decideWhenFull(now) instanceof AutoExtendDecision.Blocked blocked
             && blocked.missingBytes() > 0
             && item.settings().spareDevices().isEmpty()
         ? "when %s is full it cannot grow: %s"

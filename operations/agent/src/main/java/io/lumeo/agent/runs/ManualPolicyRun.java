@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /// @param selected how many volumes the policy is for there
 /// @param created the results of its hooks and snapshots
 /// @param deleted the results of its retention
-public record ManualPolicyRun(int selected, RunReport created, RunReport deleted) {
+public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport deleted) {
 
   /// Runs a policy.
   ///
@@ -24,7 +24,7 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
   /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
-  public static ManualPolicyRun run(RunContext context, ResolvedPolicy policy, Inventory inventory)
+  public static ManualPolicyRun run(JobRunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runLocked(context, policy, inventory);
@@ -32,17 +32,17 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
   }
 
   private static ManualPolicyRun runLocked(
-      RunContext context, ResolvedPolicy policy, Inventory inventory)
+      JobRunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
-    var task = RecurringTask.snapshot(policy.id());
+    var task = RecurringHostJob.snapshot(policy.id());
     var volumes = policy.volumes(context.name(), inventory).stream().map(Volume::uuid).toList();
     if (!context.isDry()) {
       context.history().selected(task, context.name(), volumes.size());
     }
-    var created = new RunReport();
+    var created = new JobRunReport();
     if (!volumes.isEmpty()) {
       var began = context.now().truncatedTo(ChronoUnit.SECONDS);
-      created = new SnapshotRun(context, policy, began).run(volumes, inventory);
+      created = new SnapshotPolicyRun(context, policy, began).run(volumes, inventory);
       if (!context.isDry()) {
         context.history().add(task, context.name(), began, created.endedAt(context.now()));
       }
@@ -52,8 +52,8 @@ public record ManualPolicyRun(int selected, RunReport created, RunReport deleted
   }
 
   /// All results, in order.
-  public RunReport report() {
-    var all = new RunReport();
+  public JobRunReport report() {
+    var all = new JobRunReport();
     Stream.concat(created.lines().stream(), deleted.lines().stream())
         .forEach(line -> all.add(line.object(), line.result()));
     return all;

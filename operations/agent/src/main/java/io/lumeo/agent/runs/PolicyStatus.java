@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes the number of volumes selected at the last evaluation; null if there was none
 /// @param lastRun the latest run on any host, or null
 public record PolicyStatus(
-    @Nullable Integer volumes, @Nullable LastRun lastRun, List<CopyStatus> copies) {
+    @Nullable Integer volumes, @Nullable LastRun lastRun, List<SnapshotCopyStatus> copies) {
   /// The status of a policy that has no history.
   public static final PolicyStatus NONE = new PolicyStatus(null, null, List.of());
 
@@ -27,19 +27,19 @@ public record PolicyStatus(
   /// @param result null while the run is in progress
   /// @param reason a summary or error message; null while the run is in progress
   public record LastRun(
-      Instant at, RunRecord.@Nullable Result result, @Nullable String reason, String system) {
-    private static LastRun of(RunRecord run) {
+      Instant at, JobRunRecord.@Nullable Result result, @Nullable String reason, String system) {
+    private static LastRun of(JobRunRecord run) {
       return new LastRun(
           run.begunAt(),
-          run.end().map(RunRecord.End::result).orElse(null),
-          run.end().map(RunRecord.End::detail).orElse(null),
+          run.end().map(JobRunRecord.End::result).orElse(null),
+          run.end().map(JobRunRecord.End::detail).orElse(null),
           run.host());
     }
   }
 
   public static PolicyStatus of(
-      RunHistory runs, Configuration configuration, PolicySettings policy) {
-    var task = RecurringTask.snapshot(policy.id());
+      JobRunHistory runs, Configuration configuration, PolicySettings policy) {
+    var task = RecurringHostJob.snapshot(policy.id());
     var hosts = configuration.hosts().stream().map(HostSettings::name).toList();
     return new PolicyStatus(
         hosts.stream()
@@ -48,10 +48,10 @@ public record PolicyStatus(
             .orElse(null),
         hosts.stream()
             .flatMap(host -> runs.last(task, host).stream())
-            .max(Comparator.comparing(RunRecord::begunAt))
+            .max(Comparator.comparing(JobRunRecord::begunAt))
             .map(LastRun::of)
             .orElse(null),
-        hosts.stream().flatMap(host -> CopyStatus.of(runs, policy, host).stream()).toList());
+        hosts.stream().flatMap(host -> SnapshotCopyStatus.of(runs, policy, host).stream()).toList());
   }
 
   /// Up to when all copies are complete; empty if there are none, or one has nothing yet.

@@ -32,7 +32,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   /// @param here the host that has the snapshots
   /// @param there where the copies are to be
   static ReplicationBacklog of(
-      ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, CopyTarget there, Instant now) {
+      ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, SnapshotCopyTarget there, Instant now) {
     var present = present(there);
     // A migration keeps few snapshots, and its first copy may outlast many.
     var partiallyCopied =
@@ -64,14 +64,14 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// The UUIDs of the snapshots that have a complete copy.
-  static Set<String> present(CopyTarget there) {
+  static Set<String> present(SnapshotCopyTarget there) {
     return completeCopies(there)
         .flatMap(copy -> VolumeTags.copySourceIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
 
   /// The UUIDs of the snapshots that have a partial copy.
-  public static Set<String> partiallyCopied(CopyTarget there) {
+  public static Set<String> partiallyCopied(SnapshotCopyTarget there) {
     return there.inventory().volumes().stream()
         .filter(copy ->
             copy.pool().equals(there.pool().uuid()) && VolumeTags.isIncompleteCopy(copy.tags()))
@@ -79,7 +79,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
         .collect(Collectors.toSet());
   }
 
-  private static Stream<Volume> completeCopies(CopyTarget there) {
+  private static Stream<Volume> completeCopies(SnapshotCopyTarget there) {
     return VolumeSelection.snapshotVolumes(there.inventory())
         .filter(copy ->
             copy.pool().equals(there.pool().uuid())
@@ -123,7 +123,7 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   ///
   /// @param volumes their uuids
   public static Optional<Instant> replicatedUpTo(
-      ResolvedPolicy policy, Set<String> volumes, Inventory here, CopyTarget there) {
+      ResolvedPolicy policy, Set<String> volumes, Inventory here, SnapshotCopyTarget there) {
     var newest = new HashMap<String, Instant>();
     completeCopies(there)
         .map(VolumeSelection::facts)

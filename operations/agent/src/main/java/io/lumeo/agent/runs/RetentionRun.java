@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.common.ProgressMonitor;
@@ -35,9 +35,9 @@ public final class RetentionRun {
 
   private static final System.Logger LOG = System.getLogger(RetentionRun.class.getName());
 
-  private final RunContext context;
+  private final JobRunContext context;
 
-  public RetentionRun(RunContext context) {
+  public RetentionRun(JobRunContext context) {
     this.context = context;
   }
 
@@ -87,9 +87,9 @@ public final class RetentionRun {
   ///
   /// @param left of it, from [#orphanedSnapshots]
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport deleteOrphaned(Inventory inventory, List<RetentionCandidate> left)
+  public JobRunReport deleteOrphaned(Inventory inventory, List<RetentionCandidate> left)
       throws IOException {
-    var report = new RunReport();
+    var report = new JobRunReport();
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
         report.add(snapshot.name(), delete(inventory, snapshot, "its policy no longer exists"));
@@ -106,21 +106,21 @@ public final class RetentionRun {
   ///
   /// @throws StorageSystemException if the host cannot be scanned
   /// @throws IOException if a deletion cannot be recorded; no further snapshots are deleted
-  public RunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
+  public JobRunReport run(ResolvedPolicy policy) throws StorageSystemException, IOException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
-      return runAfter(new RunReport(), policy);
+      return runAfter(new JobRunReport(), policy);
     }
   }
 
   /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
   /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
-  RunReport runAfter(RunReport created, ResolvedPolicy policy)
+  JobRunReport runAfter(JobRunReport created, ResolvedPolicy policy)
       throws StorageSystemException, IOException {
     var now = context.now();
     var inventory = context.system().basicInventory();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
     for (var line : created.lines()) {
-      if (line.result() instanceof ActionResult.DryRun(var plan)) {
+      if (line.result() instanceof JobActionResult.DryRun(var plan)) {
         for (var change : snapshotsIn(plan.change())) {
           snapshots.add(
               RetentionCandidate.planned(change.name(), change.volume(), now, policy.id()));
@@ -129,7 +129,7 @@ public final class RetentionRun {
     }
     var plan =
         RetentionPlanner.plan(snapshots, policy.retention(), now, context.clockMoved().get());
-    var report = new RunReport();
+    var report = new JobRunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {
         if (!report.lines().isEmpty() && !context.isDry()) {
@@ -160,7 +160,7 @@ public final class RetentionRun {
   }
 
   /// Releases a snapshot from its policy, with a warning in the result, the audit log and the log.
-  ActionResult release(ManagedHost host, Volume snapshot) throws IOException {
+  JobActionResult release(ManagedHost host, Volume snapshot) throws IOException {
     var owner = VolumeSelection.facts(snapshot).owner();
     var warning =
         "warning: %s was renamed or made writable, so policy %s has released it; delete it yourself when it is no longer needed"
@@ -177,7 +177,7 @@ public final class RetentionRun {
       return result;
     }
     LOG.log(System.Logger.Level.WARNING, warning);
-    return new ActionResult.Done(PlanOutcome.Result.DONE, warning);
+    return new JobActionResult.Done(PlanOutcome.Result.DONE, warning);
   }
 
   /// The change that releases a snapshot from its policy.
@@ -194,7 +194,7 @@ public final class RetentionRun {
     };
   }
 
-  private ActionResult delete(Inventory inventory, RetentionCandidate snapshot, String reason)
+  private JobActionResult delete(Inventory inventory, RetentionCandidate snapshot, String reason)
       throws IOException {
     var trash = context.configuration().trash();
     var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);

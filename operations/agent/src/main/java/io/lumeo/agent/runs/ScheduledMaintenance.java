@@ -1,11 +1,11 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.settings.TrimSettings;
-import io.lumeo.configuration.settings.VerificationSettings;
+import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -21,9 +21,9 @@ public final class ScheduledMaintenance {
   /// How long after its due time a snapshot may still be in progress.
   private static final Duration SNAPSHOT_GRACE = Duration.ofMinutes(10);
 
-  private final RunContext context;
+  private final JobRunContext context;
 
-  public ScheduledMaintenance(RunContext context) {
+  public ScheduledMaintenance(JobRunContext context) {
     this.context = context;
   }
 
@@ -71,7 +71,7 @@ public final class ScheduledMaintenance {
                   context.intent("agent", "run.interrupted", run.task().toString()),
                   AuditResult.FAILED,
                   "the run of %s was interrupted".formatted(run.scheduledAt()));
-          context.end(run, RunRecord.Result.INTERRUPTED, "the run was interrupted");
+          context.end(run, JobRunRecord.Result.INTERRUPTED, "the run was interrupted");
         }
         case SNAPSHOT, RETENTION, COPY, COMPARISON -> {
           // SnapshotScheduler and Replicator handle these.
@@ -80,9 +80,9 @@ public final class ScheduledMaintenance {
     }
   }
 
-  private Instant verify(ResolvedPolicy policy, VerificationSettings settings, Inventory inventory)
+  private Instant verify(ResolvedPolicy policy, SnapshotVerificationSettings settings, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
-    var task = RecurringTask.verification(policy.id());
+    var task = RecurringHostJob.verification(policy.id());
     var selected = policy.volumes(context.name(), inventory);
     if (!selected.isEmpty()) {
       // Its schedule begins now at the latest.
@@ -95,12 +95,12 @@ public final class ScheduledMaintenance {
     var due = context.beginDue(task, policy.actor(), settings.timetable().of(policy.id()));
     if (due.run().isPresent()) {
       var deadline =
-          new RunDeadline(context.state().time(), settings.deadline(), context.stopping());
-      var report = new VerificationRun(context, deadline).run(policy, settings, volumes);
+          new JobRunDeadline(context.state().time(), settings.deadline(), context.stopping());
+      var report = new SnapshotVerificationRun(context, deadline).run(policy, settings, volumes);
       // A verification cancelled by shutdown says nothing about any snapshot.
-      var isCut = report.result() != RunRecord.Result.DONE && context.isStopping();
+      var isCut = report.result() != JobRunRecord.Result.DONE && context.isStopping();
       context.end(
-          due.run().get(), isCut ? RunRecord.Result.INTERRUPTED : report.result(), report.detail());
+          due.run().get(), isCut ? JobRunRecord.Result.INTERRUPTED : report.result(), report.detail());
     }
     return due.next();
   }
@@ -116,14 +116,14 @@ public final class ScheduledMaintenance {
     var hasRun =
         context
             .history()
-            .firstSeen(RecurringTask.snapshot(policy.id()), context.name())
+            .firstSeen(RecurringHostJob.snapshot(policy.id()), context.name())
             .filter(lastDue::isBefore)
             .isEmpty();
     return VolumeSelection.uuids(
         volumes.stream()
             .filter(volume ->
                 (hasRun && !isYounger(volume, lastDue))
-                    || VerificationRun.newest(inventory, policy, volume.uuid()).isPresent())
+                    || SnapshotVerificationRun.newest(inventory, policy, volume.uuid()).isPresent())
             .toList());
   }
 
@@ -140,7 +140,7 @@ public final class ScheduledMaintenance {
       return Instant.MAX;
     }
     var due =
-        context.beginDue(RecurringTask.trim(name), "trim:" + name, settings.timetable().of(name));
+        context.beginDue(RecurringHostJob.trim(name), "trim:" + name, settings.timetable().of(name));
     if (due.run().isPresent()) {
       var trimmed = TrimRun.run(context, settings, volumes);
       context.end(due.run().get(), trimmed.report().result(), trimmed.detail());

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
@@ -9,8 +9,8 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.CopyPreview;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyPreview;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
@@ -38,7 +38,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// A requested copy.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
-  public record Job(ManagedHost from, String name, CopyTarget to, SnapshotCopyRequest request) {
+  public record Job(ManagedHost from, String name, SnapshotCopyTarget to, SnapshotCopyRequest request) {
 
     /// Creates a job that copies a snapshot.
     ///
@@ -51,7 +51,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         ManagedHost from,
         Inventory inventory,
         Volume snapshot,
-        CopyTarget to,
+        SnapshotCopyTarget to,
         String called,
         SortedSet<String> tags,
         String holder)
@@ -79,7 +79,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     }
 
     /// `VOLUME@SNAPSHOT` of the copy that this job has made.
-    public String nameOf(CopyResult copied) {
+    public String nameOf(SnapshotCopyResult copied) {
       return VolumeTags.copiedVolumeIn(request.tags()).orElseThrow() + "@" + copied.name();
     }
 
@@ -98,7 +98,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   ///
   /// @throws StorageSystemException if the copy would be rejected
   /// @throws IOException if the audit log cannot be written
-  public CopyPreview dryRun(Job job) throws StorageSystemException, IOException {
+  public SnapshotCopyPreview dryRun(Job job) throws StorageSystemException, IOException {
     checkReadable(job);
     var proposal = copier(job).dryRun(job.request());
     recorder.recordEvent(
@@ -109,7 +109,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   }
 
   /// Describes a proposed copy, to follow the word "would".
-  public static String summarize(CopyPreview proposal) {
+  public static String summarize(SnapshotCopyPreview proposal) {
     var bytes = HumanFormat.bytes(proposal.delta().bytes());
     if (proposal.existing().isPresent()) {
       return "change nothing: the copy already exists";
@@ -123,7 +123,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   }
 
   /// Describes a completed copy.
-  public static String summarize(Job job, CopyResult copied) {
+  public static String summarize(Job job, SnapshotCopyResult copied) {
     var place =
         "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
     var bytes = HumanFormat.bytes(copied.transferredBytes());
@@ -146,7 +146,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// The warnings of a dry run, formatted to follow its description.
   ///
   /// @throws StorageSystemException if a host cannot be queried
-  public static String planWarnings(ManagedHost from, Volume volume, CopyTarget to)
+  public static String planWarnings(ManagedHost from, Volume volume, SnapshotCopyTarget to)
       throws StorageSystemException {
     return suffix(
         SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
@@ -156,7 +156,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   ///
   /// @throws StorageSystemException if the copy fails; the next attempt resumes it
   /// @throws IOException if the copy cannot be recorded
-  public CopyResult copy(Job job, ProgressMonitor progress)
+  public SnapshotCopyResult copy(Job job, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     return recorded(
         job.from(),
@@ -179,7 +179,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// @throws StorageSystemException.NotFound if there is nothing to compare
   /// @throws IOException if it cannot be recorded
   public String compare(
-      ManagedHost from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
+      ManagedHost from, Volume named, String name, SnapshotCopyTarget to, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     checkReadable(from);
     checkReadable(to.host());
@@ -199,7 +199,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   }
 
   private static String describe(
-      List<SnapshotCopyComparer.Result> results, Volume named, String name, CopyTarget to)
+      List<SnapshotCopyComparer.Result> results, Volume named, String name, SnapshotCopyTarget to)
       throws StorageSystemException {
 
     var different =
@@ -221,7 +221,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         .formatted(to.host().name(), results.size());
   }
 
-  static String divergence(CopyTarget to, List<String> copies) {
+  static String divergence(SnapshotCopyTarget to, List<String> copies) {
     return "these copies on %s differ from their source snapshots: %s; check which side changed, copy again, and delete the diverged copies"
         .formatted(to.host().name(), String.join(", ", copies));
   }
@@ -257,7 +257,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
       recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
       return done;
     } catch (StorageSystemException failure) {
-      var result = ActionResult.notStarted(failure).auditResult();
+      var result = JobActionResult.notStarted(failure).auditResult();
       recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
       throw failure;
     } catch (RuntimeException bug) {

@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
-import io.lumeo.agent.change.PendingChange;
+import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs and records the pre- and post-snapshot hooks of one run on the volumes' host, each with its
 /// deadline.
-public record SnapshotHookRunner(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
+public record SnapshotHookRunner(JobRunContext context, ResolvedPolicy policy, Instant scheduledAt) {
 
   /// Runs the pre-snapshot hooks in order, and stops at the first failure.
-  Optional<ActionResult> before() throws IOException, InterruptedException {
+  Optional<JobActionResult> before() throws IOException, InterruptedException {
     for (var hook : policy.settings().before()) {
       var intent = context.intent(policy.actor(), "hook.before", policy.id());
       var result = run(hook, intent, recordIntent(hook, intent));
@@ -37,12 +37,12 @@ public record SnapshotHookRunner(RunContext context, ResolvedPolicy policy, Inst
 
   /// Runs all post-snapshot hooks and returns the first failure. What was frozen must be thawed, so
   /// a failure to record is thrown only after all have run.
-  Optional<ActionResult> after() throws IOException, InterruptedException {
-    var results = new ArrayList<ActionResult>();
+  Optional<JobActionResult> after() throws IOException, InterruptedException {
+    var results = new ArrayList<JobActionResult>();
     var notRecorded = new ArrayList<IOException>();
     for (var hook : policy.settings().after()) {
       var intent = context.intent(policy.actor(), "hook.after", policy.id());
-      PendingChange pending = null;
+      PendingAuditedChange pending = null;
       try {
         pending = recordIntent(hook, intent);
       } catch (IOException e) {
@@ -64,17 +64,17 @@ public record SnapshotHookRunner(RunContext context, ResolvedPolicy policy, Inst
   ///
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public ActionResult stop(CommandHook hook) throws IOException, InterruptedException {
+  public JobActionResult stop(CommandHook hook) throws IOException, InterruptedException {
     var intent = context.intent(policy.actor(), "hook.stop", policy.id());
     return run(hook, intent, recordIntent(hook, intent));
   }
 
-  private PendingChange recordIntent(CommandHook hook, AuditIntent intent) throws IOException {
+  private PendingAuditedChange recordIntent(CommandHook hook, AuditIntent intent) throws IOException {
     return context.state().recorder().recordIntent(intent, "hook " + hook.command().getFirst());
   }
 
   /// @param pending null if the intent could not be recorded
-  private ActionResult run(CommandHook hook, AuditIntent intent, @Nullable PendingChange pending)
+  private JobActionResult run(CommandHook hook, AuditIntent intent, @Nullable PendingAuditedChange pending)
       throws IOException, InterruptedException {
     var command =
         HostCommand.of(hook.command())
@@ -84,19 +84,19 @@ public record SnapshotHookRunner(RunContext context, ResolvedPolicy policy, Inst
             .with("LUMEO_SCHEDULED", scheduledAt.toString());
     var program = command.program();
     var executed = new ExecutedCommand(command.arguments(), -1, Duration.ZERO);
-    ActionResult result;
+    JobActionResult result;
     try {
       var response = context.host().commands().run(command);
       executed = new ExecutedCommand(command.arguments(), response.exitCode(), response.duration());
       result =
           response.succeeded()
-              ? new ActionResult.Done(PlanOutcome.Result.DONE, "%s ran".formatted(program))
-              : new ActionResult.Failed(
+              ? new JobActionResult.Done(PlanOutcome.Result.DONE, "%s ran".formatted(program))
+              : new JobActionResult.Failed(
                   "hook %s exited with status %d: %s"
                       .formatted(program, response.exitCode(), response.errorLine()),
                   false);
     } catch (HostCommandException failure) {
-      result = new ActionResult.Failed("hook: " + failure.getMessage(), false);
+      result = new JobActionResult.Failed("hook: " + failure.getMessage(), false);
     } catch (InterruptedException stopped) {
       var message = "hook %s was interrupted".formatted(program);
       end(pending, context.state().recorder().line(intent, AuditResult.FAILED, message));
@@ -107,7 +107,7 @@ public record SnapshotHookRunner(RunContext context, ResolvedPolicy policy, Inst
     return result;
   }
 
-  private static void end(@Nullable PendingChange pending, AuditEntry outcome) throws IOException {
+  private static void end(@Nullable PendingAuditedChange pending, AuditEntry outcome) throws IOException {
     if (pending != null) {
       pending.end(List.of(outcome));
     }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
@@ -10,8 +10,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public record SnapshotOperations(
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
   /// @return the result; for a volume in use it says when the rollback takes effect
   /// @throws IOException if it cannot be recorded
-  public ActionResult rollBack(
+  public JobActionResult rollBack(
       ManagedHost host,
       Inventory inventory,
       Volume volume,
@@ -59,7 +59,7 @@ public record SnapshotOperations(
   /// Makes a new volume of a snapshot.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult createClone(
+  public JobActionResult createClone(
       ManagedHost host, Volume snapshot, String name, ProgressMonitor progress) throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
@@ -73,7 +73,7 @@ public record SnapshotOperations(
   /// @param directory where they are copied to, on the host that has the snapshot
   /// @throws StorageSystemException if the snapshot cannot be inspected
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
-  public InspectionReport restoreFiles(
+  public SnapshotInspectionReport restoreFiles(
       ManagedHost host,
       Volume snapshot,
       List<String> files,
@@ -81,7 +81,7 @@ public record SnapshotOperations(
       ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
-        new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
+        new SnapshotInspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
     var description =
         "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
     return copyOut(host, request, description, progress);
@@ -91,23 +91,23 @@ public record SnapshotOperations(
   ///
   /// @throws StorageSystemException if the snapshot cannot be read
   /// @throws IOException if the audit log cannot be written
-  public InspectionReport download(
+  public SnapshotInspectionReport download(
       ManagedHost host, Volume snapshot, String file, Path target, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null, target);
     return copyOut(
         host, request, "%s out of %s as a download".formatted(file, snapshot.name()), progress);
   }
 
-  private InspectionReport copyOut(
-      ManagedHost host, InspectionRequest request, String description, ProgressMonitor progress)
+  private SnapshotInspectionReport copyOut(
+      ManagedHost host, SnapshotInspectionRequest request, String description, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
       recorder.recordEvent(intent, AuditResult.DRY_RUN, description);
-      return new InspectionReport(List.of(), List.of());
+      return new SnapshotInspectionReport(List.of(), List.of());
     }
     var pending = recorder.recordIntent(intent, description);
     try {
@@ -127,18 +127,18 @@ public record SnapshotOperations(
   ///
   /// @param name who or what holds it; letters, digits and `_+.-`
   /// @throws IOException if it cannot be recorded
-  public ActionResult hold(ManagedHost host, Volume snapshot, String name) throws IOException {
+  public JobActionResult hold(ManagedHost host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.hold", snapshot, Set.of(VolumeTags.hold(name)), Set.of(), name);
   }
 
   /// Releases a hold.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult release(ManagedHost host, Volume snapshot, String name) throws IOException {
+  public JobActionResult release(ManagedHost host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(VolumeTags.hold(name)), name);
   }
 
-  private ActionResult tag(
+  private JobActionResult tag(
       ManagedHost host,
       String verb,
       Volume snapshot,

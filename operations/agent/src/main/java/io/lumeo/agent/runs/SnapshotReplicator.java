@@ -1,17 +1,17 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
-import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.agent.migration.VolumeMigration;
-import io.lumeo.agent.process.WatchdogHeartbeat;
+import io.lumeo.agent.process.ThreadLivenessTracker;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.RetentionPlanner;
@@ -56,7 +56,7 @@ public final class SnapshotReplicator {
 
   private static final Instant NEVER = Instant.EPOCH;
 
-  private final RunContext context;
+  private final JobRunContext context;
   private final Function<String, Optional<ManagedHost>> hosts;
 
   /// By the id of the copies, and for each by volume.
@@ -69,7 +69,7 @@ public final class SnapshotReplicator {
 
   /// @param context of the host that has the snapshots
   /// @param hosts finds a currently managed host by its name
-  public SnapshotReplicator(RunContext context, Function<String, Optional<ManagedHost>> hosts) {
+  public SnapshotReplicator(JobRunContext context, Function<String, Optional<ManagedHost>> hosts) {
     this.context = context;
     this.hosts = hosts;
   }
@@ -121,7 +121,7 @@ public final class SnapshotReplicator {
       var run = SnapshotTags.run(snapshot.tags()); // skip snapshots of other installations
       if (run != null) {
         for (var holder : VolumeSelection.facts(snapshot).holds()) {
-          if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
+          if (SnapshotCopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
             release(
                 snapshot,
                 holder,
@@ -179,13 +179,13 @@ public final class SnapshotReplicator {
   /// The replication of one policy to one destination.
   private final class Route {
     private final ResolvedPolicy policy;
-    private final CopySettings settings;
+    private final SnapshotCopySettings settings;
     private final ResolvedPolicy copies;
     private final Backoff attempts;
     private final Inventory here;
     private List<String> problems = List.of();
 
-    Route(PolicySettings policy, CopySettings settings, Inventory here) {
+    Route(PolicySettings policy, SnapshotCopySettings settings, Inventory here) {
       this.policy = ResolvedPolicy.of(policy);
       this.settings = settings;
       this.copies = ResolvedPolicy.of(policy.of(settings));
@@ -202,7 +202,7 @@ public final class SnapshotReplicator {
         reportProblems();
         return Instant.MAX;
       }
-      if (context.history().firstSeen(RecurringTask.copy(copies.id()), context.name()).isEmpty()) {
+      if (context.history().firstSeen(RecurringHostJob.copy(copies.id()), context.name()).isEmpty()) {
         recordProgress(
             Optional.empty()); // otherwise a host that is never reached would raise no alert
       }
@@ -242,7 +242,7 @@ public final class SnapshotReplicator {
 
     /// No loop recovers the plans of a migration's own host, or empties its trash.
     private void maintainTarget(ManagedHost target) throws StorageSystemException, IOException {
-      new PlanRecovery(target, context.state()).recoverAsGuest();
+      new InterruptedPlanRecovery(target, context.state()).recoverAsGuest();
       var seen = target.system().basicInventory();
       for (var copy : RetentionRun.modified(copies, seen)) {
         new RetentionRun(context).release(target, copy);
@@ -268,16 +268,16 @@ public final class SnapshotReplicator {
       }
     }
 
-    private CopyTarget resolveTarget() throws StorageSystemException {
+    private SnapshotCopyTarget resolveTarget() throws StorageSystemException {
       var target =
           hosts
               .apply(settings.to())
               .orElseThrow(() -> new Unreachable("%s is not managed yet".formatted(settings.to())));
-      return CopyTarget.on(target, settings.pool());
+      return SnapshotCopyTarget.on(target, settings.pool());
     }
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
-    private Instant copyOldest(CopyTarget there) throws StorageSystemException, IOException {
+    private Instant copyOldest(SnapshotCopyTarget there) throws StorageSystemException, IOException {
       var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
       var missing = ReplicationBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);
@@ -297,7 +297,7 @@ public final class SnapshotReplicator {
       }
       var after = hasCopied ? resolveTarget() : there;
       recordProgress(ReplicationBacklog.replicatedUpTo(policy, selected, here, after));
-      var comparison = new ScheduledComparison(context, policy, settings);
+      var comparison = new ScheduledSnapshotCopyComparison(context, policy, settings);
       var due = comparison.runIfDue(copyRun(), here, after, new CopyProgress());
       problems = comparison.problems(after);
       return due.isBefore(next) ? due : next;
@@ -333,7 +333,7 @@ public final class SnapshotReplicator {
       return false;
     }
 
-    private SnapshotCopyRun.Job job(Volume snapshot, CopyTarget there) throws Refused {
+    private SnapshotCopyRun.Job job(Volume snapshot, SnapshotCopyTarget there) throws Refused {
       var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
       return SnapshotCopyRun.Job.of(
           context.host(),
@@ -379,7 +379,7 @@ public final class SnapshotReplicator {
     private final class CopyProgress implements ProgressMonitor {
       @Override
       public void report(String what, long done, long total) {
-        WatchdogHeartbeat.progress();
+        ThreadLivenessTracker.progress();
       }
 
       @Override
@@ -389,7 +389,7 @@ public final class SnapshotReplicator {
     }
 
     /// Removes partial copies that retention would no longer keep.
-    private void removeUnwanted(CopyTarget there, Map<String, List<Volume>> missing)
+    private void removeUnwanted(SnapshotCopyTarget there, Map<String, List<Volume>> missing)
         throws IOException {
       var wanted =
           missing.values().stream()
@@ -422,7 +422,7 @@ public final class SnapshotReplicator {
 
     /// Records the time up to which replication is complete.
     private void recordProgress(Optional<Instant> reached) {
-      var task = RecurringTask.copy(copies.id());
+      var task = RecurringHostJob.copy(copies.id());
       var now = context.now();
       var known = context.history().handledUpTo(task, context.name(), now);
       var upTo = reached.orElse(NEVER);

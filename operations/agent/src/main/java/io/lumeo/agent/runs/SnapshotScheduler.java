@@ -4,9 +4,9 @@ import static io.lumeo.problem.ProblemCode.SNAPSHOT_CLEAN_UP_FAILED;
 import static io.lumeo.problem.ProblemCode.SNAPSHOT_RUN_FAILED;
 
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
@@ -31,17 +31,17 @@ public final class SnapshotScheduler {
   /// When the clock has jumped by more, the trash is not emptied.
   private static final Duration CLOCK_LIMIT = Duration.ofHours(1);
 
-  private final RunContext context;
+  private final JobRunContext context;
   private final TrashPurger trash;
   private final Map<String, Instant> retainedAt = new HashMap<>();
 
   /// The interrupted runs whose post-snapshot hooks have already run.
-  private final Set<RunRecord> released = new HashSet<>();
+  private final Set<JobRunRecord> released = new HashSet<>();
 
   /// The inventory at the start of this round, until the round changes something.
   private @Nullable Inventory current;
 
-  public SnapshotScheduler(RunContext context) {
+  public SnapshotScheduler(JobRunContext context) {
     this.context = context;
     this.trash = new TrashPurger(context);
   }
@@ -117,7 +117,7 @@ public final class SnapshotScheduler {
 
   /// A snapshot that cannot be purged still takes space: reports that to its policy.
   private void reportUnpurged(
-      RunReport emptied, Inventory inventory, List<ResolvedPolicy> policies) {
+      JobRunReport emptied, Inventory inventory, List<ResolvedPolicy> policies) {
     var stuck = new HashMap<String, String>();
     for (var line : emptied.lines()) {
       if (!line.result().isSuccess()) {
@@ -141,7 +141,7 @@ public final class SnapshotScheduler {
       throws StorageSystemException, IOException, InterruptedException {
     var any = false;
     for (var run : context.history().inProgress(context.name())) {
-      if (run.task().kind() == RecurringTask.Kind.SNAPSHOT) {
+      if (run.task().kind() == RecurringHostJob.Kind.SNAPSHOT) {
         var policy = policies.stream().filter(one -> one.id().equals(run.task().id())).findFirst();
         if (policy.isPresent()) {
           try (var turn = MigrationLocks.forRun(context, policy.get()).orElse(null)) {
@@ -152,7 +152,7 @@ public final class SnapshotScheduler {
         } else {
           end(
               run,
-              RunRecord.Result.FAILED,
+              JobRunRecord.Result.FAILED,
               "the run was interrupted, and its policy no longer exists");
         }
         any = true;
@@ -161,7 +161,7 @@ public final class SnapshotScheduler {
     return any;
   }
 
-  private void resumeInterrupted(RunRecord run, ResolvedPolicy policy)
+  private void resumeInterrupted(JobRunRecord run, ResolvedPolicy policy)
       throws StorageSystemException, IOException, InterruptedException {
     current = null;
     // The application paused for this run is still waiting, even if the storage is unreachable.
@@ -174,13 +174,13 @@ public final class SnapshotScheduler {
       var inventory = context.system().basicInventory();
       var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
       released.remove(run); // its pre-snapshot hooks run again
-      var report = new SnapshotRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
+      var report = new SnapshotPolicyRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
       end(run, report.result(), report.detail());
       return;
     }
     end(
         run,
-        RunRecord.Result.FAILED,
+        JobRunRecord.Result.FAILED,
         "the run was interrupted, and it is too late to resume"
             + (released.contains(run) ? "" : "; a post-snapshot hook failed"));
   }
@@ -196,7 +196,7 @@ public final class SnapshotScheduler {
   private Instant round(ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
-    var task = RecurringTask.snapshot(policy.id());
+    var task = RecurringHostJob.snapshot(policy.id());
     context.history().selected(task, context.name(), volumes.size());
     if (volumes.isEmpty()) {
       // Retention still applies when the volumes are gone or renamed, or their snapshots would
@@ -216,19 +216,19 @@ public final class SnapshotScheduler {
     return due.next();
   }
 
-  private void createSnapshots(RunRecord run, ResolvedPolicy policy, Collection<String> volumes)
+  private void createSnapshots(JobRunRecord run, ResolvedPolicy policy, Collection<String> volumes)
       throws StorageSystemException, IOException, InterruptedException {
     var inventory = current != null ? current : context.system().basicInventory();
     current = null;
-    var report = new SnapshotRun(context, policy, run.scheduledAt()).run(volumes, inventory);
+    var report = new SnapshotPolicyRun(context, policy, run.scheduledAt()).run(volumes, inventory);
     end(run, report.result(), report.detail());
   }
 
-  private void end(RunRecord run, RunRecord.Result result, String detail) {
+  private void end(JobRunRecord run, JobRunRecord.Result result, String detail) {
     released.remove(run);
     context.end(run, result, detail);
     context.report(
-        SNAPSHOT_RUN_FAILED, run.task().id(), result == RunRecord.Result.DONE ? null : detail);
+        SNAPSHOT_RUN_FAILED, run.task().id(), result == JobRunRecord.Result.DONE ? null : detail);
   }
 
   /// Reads a fresh inventory only if the last one shows something to delete.
@@ -253,12 +253,12 @@ public final class SnapshotScheduler {
     var began = context.now();
     retainedAt.put(policy.id(), began);
     current = null;
-    var report = new RetentionRun(context).runAfter(new RunReport(), policy);
+    var report = new RetentionRun(context).runAfter(new JobRunReport(), policy);
     if (!report.lines().isEmpty()) {
-      var task = RecurringTask.retention(policy.id());
+      var task = RecurringHostJob.retention(policy.id());
       context.history().add(task, context.name(), began, report.endedAt(context.now()));
     }
-    var isDone = report.result() == RunRecord.Result.DONE;
+    var isDone = report.result() == JobRunRecord.Result.DONE;
     context.report(SNAPSHOT_CLEAN_UP_FAILED, policy.id(), isDone ? null : report.detail());
   }
 }

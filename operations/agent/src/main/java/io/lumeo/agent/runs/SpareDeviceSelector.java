@@ -3,8 +3,8 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
-import io.lumeo.policies.GrowthDecision;
-import io.lumeo.policies.GrowthInputs;
+import io.lumeo.policies.AutoExtendDecision;
+import io.lumeo.policies.AutoExtendInputs;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
@@ -39,14 +39,14 @@ final class SpareDeviceSelector {
   }
 
   /// Decides with the spares that the system would take. The reason says why it took no other.
-  GrowthDecision decide(
+  AutoExtendDecision decide(
       AutoExtendCandidate item, Inventory inventory, @Nullable Instant lastGrownAt, Instant now)
       throws InterruptedException {
     var spares = spareDevices(item, inventory);
     var refused = new TreeMap<String, String>();
     while (true) {
       var decision = item.withHistoryAndSpares(lastGrownAt, spares).decide(now);
-      if (!(decision instanceof GrowthDecision.AddDevices add)) {
+      if (!(decision instanceof AutoExtendDecision.AddDevices add)) {
         return withRejections(refused.values(), decision);
       }
       for (var device : add.devices()) {
@@ -85,29 +85,29 @@ final class SpareDeviceSelector {
     }
   }
 
-  private static GrowthDecision withRejections(
-      Collection<String> refused, GrowthDecision decision) {
+  private static AutoExtendDecision withRejections(
+      Collection<String> refused, AutoExtendDecision decision) {
     if (refused.isEmpty()) {
       return decision;
     }
     var rejection = "; " + String.join("; ", refused);
     return switch (decision) {
-      case GrowthDecision.Grow(var from, var to, var taken, var reason) ->
-          new GrowthDecision.Grow(from, to, taken, reason + rejection);
-      case GrowthDecision.Blocked(var missing, var reason, var help) ->
-          new GrowthDecision.Blocked(missing, reason + rejection, help);
-      case GrowthDecision.NoAction _, GrowthDecision.AddDevices _, GrowthDecision.Delegated _ ->
+      case AutoExtendDecision.Grow(var from, var to, var taken, var reason) ->
+          new AutoExtendDecision.Grow(from, to, taken, reason + rejection);
+      case AutoExtendDecision.Blocked(var missing, var reason, var help) ->
+          new AutoExtendDecision.Blocked(missing, reason + rejection, help);
+      case AutoExtendDecision.NoAction _, AutoExtendDecision.AddDevices _, AutoExtendDecision.Delegated _ ->
           decision;
     };
   }
 
   /// The spare devices of its rule that no group has yet, with their sizes.
-  private List<GrowthInputs.SpareDevice> spareDevices(AutoExtendCandidate item, Inventory inventory)
+  private List<AutoExtendInputs.SpareDevice> spareDevices(AutoExtendCandidate item, Inventory inventory)
       throws InterruptedException {
-    var spares = new ArrayList<GrowthInputs.SpareDevice>();
+    var spares = new ArrayList<AutoExtendInputs.SpareDevice>();
     for (var path : item.settings().spareDevices()) {
       if (isFree(inventory, path)) {
-        sizeBytes(path).ifPresent(size -> spares.add(new GrowthInputs.SpareDevice(path, size)));
+        sizeBytes(path).ifPresent(size -> spares.add(new AutoExtendInputs.SpareDevice(path, size)));
       }
     }
     return spares;

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
@@ -33,19 +33,19 @@ public final class TrashPurger {
   /// The usage from which policies' snapshots are purged early.
   private static final double NEARLY_FULL = 0.95;
 
-  private final RunContext context;
+  private final JobRunContext context;
 
   /// The failed purges, by UUID.
   private final Map<String, FailedPurge> failedPurges = new HashMap<>();
 
   /// The result of a failed purge, and when it was recorded.
-  private record FailedPurge(ActionResult result, Instant recordedAt) {
+  private record FailedPurge(JobActionResult result, Instant recordedAt) {
     boolean isRecent(Instant now) {
       return !now.isBefore(recordedAt) && now.isBefore(recordedAt.plus(RECORD_EVERY));
     }
   }
 
-  TrashPurger(RunContext context) {
+  TrashPurger(JobRunContext context) {
     this.context = context;
   }
 
@@ -102,8 +102,8 @@ public final class TrashPurger {
   ///
   /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
-  RunReport run(Inventory inventory, Instant now) throws StorageSystemException, IOException {
-    var report = new RunReport();
+  JobRunReport run(Inventory inventory, Instant now) throws StorageSystemException, IOException {
+    var report = new JobRunReport();
     var expired = expired(inventory, now);
     var purgeableEarly = purgeableEarly(inventory, now);
     var due = Stream.concat(expired.stream(), purgeableEarly.stream()).map(Volume::uuid);
@@ -133,7 +133,7 @@ public final class TrashPurger {
     return report;
   }
 
-  private ActionResult purge(Volume volume, Instant now) throws IOException {
+  private JobActionResult purge(Volume volume, Instant now) throws IOException {
     var known = failedPurges.get(volume.uuid());
     var change = new Change.Purge(volume.uuid());
     if (known != null && known.isRecent(now) && known.result().equals(obstacle(change))) {
@@ -142,7 +142,7 @@ public final class TrashPurger {
     return attempt(volume, change, volume.name() + " has expired in the trash", now);
   }
 
-  private ActionResult purgeEarly(Volume volume, Instant now) throws IOException {
+  private JobActionResult purgeEarly(Volume volume, Instant now) throws IOException {
     var known = failedPurges.get(volume.uuid());
     if (known != null && known.isRecent(now)) {
       return known.result();
@@ -151,7 +151,7 @@ public final class TrashPurger {
     return attempt(volume, new Change.Delete(volume.uuid(), true), reason, now);
   }
 
-  private ActionResult attempt(Volume volume, Change change, String reason, Instant now)
+  private JobActionResult attempt(Volume volume, Change change, String reason, Instant now)
       throws IOException {
     var name = VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name());
     var intent = context.intent("agent", "trash.purge", volume.uuid()).withName(name);
@@ -165,12 +165,12 @@ public final class TrashPurger {
   }
 
   /// Why a purge would still fail, or null. Nothing is changed or recorded.
-  private @Nullable ActionResult obstacle(Change purge) {
+  private @Nullable JobActionResult obstacle(Change purge) {
     try {
       context.system().plan(purge);
       return null;
     } catch (StorageSystemException failure) {
-      return ActionResult.notStarted(failure);
+      return JobActionResult.notStarted(failure);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// A run that trims file systems one volume at a time, and the bytes it returned to their pools.
-public record TrimRun(RunReport report) {
+public record TrimRun(JobRunReport report) {
 
   /// The volumes of a host that a trim is for and that can be trimmed now.
   public static List<Volume> volumes(TrimSettings settings, String host, Inventory inventory) {
@@ -33,10 +33,10 @@ public record TrimRun(RunReport report) {
   /// @param volumes their uuids
   /// @throws StorageSystemException if the host cannot be read before
   /// @throws IOException if it cannot be recorded
-  public static TrimRun run(RunContext context, TrimSettings settings, Collection<String> volumes)
+  public static TrimRun run(JobRunContext context, TrimSettings settings, Collection<String> volumes)
       throws StorageSystemException, IOException {
     var before = context.system().inventory();
-    var report = new RunReport();
+    var report = new JobRunReport();
     for (var uuid : volumes) {
       var volume = before.volume(uuid);
       if (volume.isPresent()) {
@@ -58,7 +58,7 @@ public record TrimRun(RunReport report) {
                         intent,
                         new Change.Trim(uuid),
                         "as configured",
-                        new RunDeadline(
+                        new JobRunDeadline(
                             context.state().time(), settings.deadline(), context.stopping())));
       }
     }
@@ -77,7 +77,7 @@ public record TrimRun(RunReport report) {
   public OptionalLong reclaimedBytes() {
     return report.lines().stream()
         .flatMapToLong(line ->
-            line.result() instanceof ActionResult.Done(_, var bytes)
+            line.result() instanceof JobActionResult.Done(_, var bytes)
                 ? bytes.stream()
                 : LongStream.of())
         .reduce(Long::sum);

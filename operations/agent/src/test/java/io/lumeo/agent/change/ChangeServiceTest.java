@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
-import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
@@ -70,11 +70,11 @@ class ChangeServiceTest {
     return new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
   }
 
-  private ActionResult attempt(Change change) throws IOException {
+  private JobActionResult attempt(Change change) throws IOException {
     return attempt(system, change);
   }
 
-  private ActionResult attempt(StorageSystem on, Change change) throws IOException {
+  private JobActionResult attempt(StorageSystem on, Change change) throws IOException {
     return place.changes().attempt(on, intent(), change, "as scheduled", ProgressMonitor.none());
   }
 
@@ -104,7 +104,7 @@ class ChangeServiceTest {
   void ruleRejectionIsAuditedWithoutCallingSystem() throws IOException {
     var refused = place.changes().refuse(intent(), "the pool is too full for it");
 
-    assertThat(refused).isEqualTo(new ActionResult.Refused("the pool is too full for it"));
+    assertThat(refused).isEqualTo(new JobActionResult.Refused("the pool is too full for it"));
     assertThat(lines()).containsExactly("snapshot.create refused");
     assertThat(system.applied()).isEmpty();
   }
@@ -113,7 +113,7 @@ class ChangeServiceTest {
   void aGuardOfTheSystemIsARefusalAndNotAFailure() throws IOException {
     attempt(snapshot("one"));
 
-    assertThat(attempt(snapshot("one"))).isInstanceOf(ActionResult.Refused.class);
+    assertThat(attempt(snapshot("one"))).isInstanceOf(JobActionResult.Refused.class);
     assertThat(lines()).last().isEqualTo("snapshot.create refused");
   }
 
@@ -122,7 +122,7 @@ class ChangeServiceTest {
 
     assertThat(attempt(new Change.GrowFileSystem(home)))
         .isInstanceOfSatisfying(
-            ActionResult.Done.class,
+            JobActionResult.Done.class,
             done -> assertThat(done.outcome().result()).isEqualTo(PlanOutcome.Result.UNCHANGED));
     assertThat(lines()).containsExactly("snapshot.create done");
     assertThat(system.applied()).isEmpty();
@@ -270,7 +270,7 @@ class ChangeServiceTest {
   void aPoolThatAlwaysMovesIsGivenUp() throws IOException {
     assertThat(attempt(moving(100), snapshot("one")))
         .isInstanceOfSatisfying(
-            ActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
+            JobActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
     assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
   }
 
@@ -499,7 +499,7 @@ class ChangeServiceTest {
               working.join();
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
-    var recovery = new PlanRecovery(AgentFixture.host(looking), place.state());
+    var recovery = new InterruptedPlanRecovery(AgentFixture.host(looking), place.state());
 
     assertThat(recovery.recover()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
@@ -552,14 +552,14 @@ class ChangeServiceTest {
     return recovery(system).recover();
   }
 
-  private PlanRecovery recovery(StorageSystem with) {
-    return new PlanRecovery(AgentFixture.host(with), place.state());
+  private InterruptedPlanRecovery recovery(StorageSystem with) {
+    return new InterruptedPlanRecovery(AgentFixture.host(with), place.state());
   }
 
   @Test
   void theRecordHoldsTheCommandsThatWereReallyRun() throws Exception {
     var commands =
-        new InstrumentedCommands(
+        new InstrumentedCommandRunner(
             ScriptedCommandRunner.answering(command ->
                 command.program().equals("memory")
                     ? ScriptedCommandRunner.failure(5, "no")

@@ -4,7 +4,7 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
-import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
@@ -78,7 +78,7 @@ class UnreliableHostTest {
     private final List<String> written;
     private final List<ResolvedPolicy> policies;
     private boolean isInDoubt;
-    private PlanRecovery recovery;
+    private InterruptedPlanRecovery recovery;
     private SnapshotScheduler protection;
     private AutoExtendRun growth;
 
@@ -107,7 +107,7 @@ class UnreliableHostTest {
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
-      recovery = new PlanRecovery(host, place.state());
+      recovery = new InterruptedPlanRecovery(host, place.state());
       protection = new SnapshotScheduler(place.on(host));
       growth = new AutoExtendRun(place.on(host));
     }
@@ -243,7 +243,7 @@ class UnreliableHostTest {
   /// No run is duplicated, snapshot groups are complete, and the policy keeps running.
   private static void checkSnapshots(Simulation story) throws StorageSystemException {
     var made = createdAndNotRolledBack(story.system.applied());
-    var hourly = RecurringTask.snapshot("hourly");
+    var hourly = RecurringHostJob.snapshot("hourly");
     for (var run : story.place.runs().latest(hourly, "host", Integer.MAX_VALUE)) {
       if (run.succeeded()) {
         var key = new PolicyRunKey("hourly", run.scheduledAt());

@@ -11,7 +11,7 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.forecasts.CapacityKind;
 import io.lumeo.forecasts.ExhaustionForecast;
 import io.lumeo.forecasts.MetricsPoll;
@@ -19,10 +19,10 @@ import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.forecasts.UsageEvent;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.forecasts.UsageJumpEvent;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Pool;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,10 +48,10 @@ class ForecastsTest {
   private Configuration configuration = ConfigurationFixtures.with("");
   private ForecastJob round;
   private Instant historyAt = NOW;
-  private GrowthForecasts foreseen;
+  private AutoExtendForecasts foreseen;
 
   @BeforeEach
-  void open() throws StateException {
+  void open() throws StateDatabaseException {
     database = StateDatabase.open(directory.resolve("state.db"));
     samples = TimeSeriesStore.open(database);
     changes = ChangeRateStore.open(database);
@@ -64,7 +64,7 @@ class ForecastsTest {
             changes,
             new PolicyChangeDetector(database),
             () -> configuration);
-    foreseen = new GrowthForecasts(monitors::status, round::forecast, changes, () -> NOW);
+    foreseen = new AutoExtendForecasts(monitors::status, round::forecast, changes, () -> NOW);
   }
 
   @AfterEach
@@ -111,17 +111,17 @@ class ForecastsTest {
     assertThat(date.kind()).isEqualTo(CapacityKind.DATA);
     assertThat(Duration.between(NOW, date.when().likely()))
         .isBetween(Duration.ofDays(48), Duration.ofDays(52));
-    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, GrowthTarget.POOL_DATA).orElseThrow())
+    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA).orElseThrow())
         .isBetween(Duration.ofDays(45), Duration.ofDays(51));
     assertThat(
             foreseen
-                .fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_DATA)
+                .fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA)
                 .orElseThrow())
         .isBetween(HostFixture.GIB / 26, HostFixture.GIB / 22);
-    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, GrowthTarget.POOL_METADATA)).isEmpty();
-    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_METADATA))
+    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA)).isEmpty();
+    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA))
         .isEmpty();
-    assertThat(foreseen.timeToFull("web1", HostFixture.POOL, GrowthTarget.POOL_DATA)).isEmpty();
+    assertThat(foreseen.timeToFull("web1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA)).isEmpty();
   }
 
   @Test
@@ -178,7 +178,7 @@ class ForecastsTest {
   void autoExtendingPoolReachesVolumeGroupCapacity() {
     var host = HostFixture.host("db1");
     host.selfExtension = new Pool.AutoExtendRule(70, 20, true, null);
-    var terms = new GrowthRuleSet(List.of());
+    var terms = new AutoExtendRuleSet(List.of());
     assertThat(terms.reachableBytes(host.inventory(NOW), pool(host)))
         .isEqualTo(180 * HostFixture.GIB);
     assertThat(terms.spaceForNextSteps(host.inventory(NOW))).isEmpty();
@@ -208,7 +208,7 @@ class ForecastsTest {
             SeriesForecast.class,
             forecast -> {
               assertThat(forecast.adjustments())
-                  .anyMatch(adjustment -> adjustment.event().kind() == UsageEvent.Kind.RESTORE);
+                  .anyMatch(adjustment -> adjustment.event().kind() == UsageJumpEvent.Kind.RESTORE);
               assertThat(forecast.growthPerDay())
                   .isBetween(0.8 * HostFixture.GIB, 1.2 * HostFixture.GIB);
             });
@@ -217,7 +217,7 @@ class ForecastsTest {
   /// A retention change affects the forecasts of the pools that hold the snapshots. A title change
   /// does not.
   @Test
-  void otherRulesAreAnotherFutureOfThePoolsThatTheyFill() throws StateException {
+  void otherRulesAreAnotherFutureOfThePoolsThatTheyFill() throws StateDatabaseException {
     var host = HostFixture.host("db1").with(HostFixture.thin("data"));
     host.with(HostFixture.ofPolicy(HostFixture.thin("data-1"), "nightly"));
     month(host, 0, 0);
@@ -232,7 +232,7 @@ class ForecastsTest {
             Map.of(
                 HostFixture.POOL,
                 List.of(
-                    new UsageEvent(NOW.minus(Duration.ofDays(15)), UsageEvent.Kind.NEW_RULES))));
+                    new UsageJumpEvent(NOW.minus(Duration.ofDays(15)), UsageJumpEvent.Kind.NEW_RULES))));
     assertThat(changes.events(inventory, NOW.minus(Duration.ofDays(7)))).isEmpty();
 
     monitors.onPoll(host.seen(NOW));
@@ -247,7 +247,7 @@ class ForecastsTest {
             SeriesForecast.class,
             forecast ->
                 assertThat(forecast.adjustments())
-                    .anyMatch(made -> made.event().kind() == UsageEvent.Kind.NEW_RULES));
+                    .anyMatch(made -> made.event().kind() == UsageJumpEvent.Kind.NEW_RULES));
   }
 
   private void inForce(ConfigurationHistory history, int daysAgo, String policy) {
@@ -256,7 +256,7 @@ class ForecastsTest {
         ConfigurationFixtures.HOSTS
             + "policies: [{id: nightly, volumes: [{name: data}], schedule: '@daily', %s}]\n"
                 .formatted(policy);
-    history.record(List.of(new ConfigFileText("lumeo.yaml", text)), "ann", "because");
+    history.record(List.of(new ConfigSourceFile("lumeo.yaml", text)), "ann", "because");
   }
 
   @Test
@@ -273,12 +273,12 @@ class ForecastsTest {
             record(NOW, "configuration.apply", AuditResult.DONE, ""));
     var events = ForecastEventExtractor.of(records, inventory);
     assertThat(events.get(HostFixture.POOL))
-        .extracting(UsageEvent::kind)
+        .extracting(UsageJumpEvent::kind)
         .containsExactlyInAnyOrder(
-            UsageEvent.Kind.EXTENSION, UsageEvent.Kind.TRIM, UsageEvent.Kind.SNAPSHOT_DELETION);
+            UsageJumpEvent.Kind.EXTENSION, UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.SNAPSHOT_DELETION);
     assertThat(events.get("data-uuid"))
-        .extracting(UsageEvent::kind)
-        .containsExactly(UsageEvent.Kind.TRIM);
+        .extracting(UsageJumpEvent::kind)
+        .containsExactly(UsageJumpEvent.Kind.TRIM);
     assertThat(events).doesNotContainKey(HostFixture.GROUP);
   }
 
@@ -296,11 +296,11 @@ class ForecastsTest {
             record(NOW, "grow.delegate", AuditResult.DONE, HostFixture.POOL));
     var events = ForecastEventExtractor.of(records, inventory);
     assertThat(events.get(HostFixture.POOL))
-        .extracting(UsageEvent::kind)
-        .containsExactly(UsageEvent.Kind.EXTENSION, UsageEvent.Kind.TRIM, UsageEvent.Kind.RESTORE);
+        .extracting(UsageJumpEvent::kind)
+        .containsExactly(UsageJumpEvent.Kind.EXTENSION, UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.RESTORE);
     assertThat(events.get("data-uuid"))
-        .extracting(UsageEvent::kind)
-        .containsExactly(UsageEvent.Kind.TRIM, UsageEvent.Kind.RESTORE);
+        .extracting(UsageJumpEvent::kind)
+        .containsExactly(UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.RESTORE);
   }
 
   /// The forecast misses this burst: the pool is half empty but will be full within an hour.
@@ -311,11 +311,11 @@ class ForecastsTest {
       host.poolUsedBytes += 2 * HostFixture.GIB;
       monitors.onPoll(host.seen(NOW.plusSeconds(minute * 60L)));
     }
-    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, GrowthTarget.POOL_DATA))
+    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA))
         .contains(Duration.ofMinutes(15));
-    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, GrowthTarget.POOL_DATA))
+    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA))
         .hasValue(120 * HostFixture.GIB);
-    assertThat(foreseen.fillBytesPerHour("db1", "gone", GrowthTarget.FILE_SYSTEM)).isEmpty();
+    assertThat(foreseen.fillBytesPerHour("db1", "gone", AutoExtendTargetKind.FILE_SYSTEM)).isEmpty();
   }
 
   @Test

@@ -14,12 +14,12 @@ import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesSample;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.policies.PolicyRunKey;
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.naming.VolumeTags;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class SnapshotSpaceTest {
   private static final Instant NOW = Instant.parse("2026-12-31T00:00:00Z");
   private static final long GIB = HostFixture.GIB;
 
-  private final Map<String, SnapshotSpace> spaces = new HashMap<>();
+  private final Map<String, ReclaimableSnapshotSpace> spaces = new HashMap<>();
   private Inventory inventory;
   private Pool pool;
   private HostForecast outlook;
@@ -56,7 +56,7 @@ class SnapshotSpaceTest {
           HostFixture.tagged(
               HostFixture.thinSnapshot(name, "a-uuid", at),
               SnapshotTags.of(run, "a-uuid", new TreeSet<>())));
-      spaces.put(name + "-uuid", new SnapshotSpace(name + "-uuid", GIB, 2 * GIB));
+      spaces.put(name + "-uuid", new ReclaimableSnapshotSpace(name + "-uuid", GIB, 2 * GIB));
     }
     inventory = host.inventory(NOW);
     pool = inventory.pool(HostFixture.POOL).orElseThrow();
@@ -91,22 +91,22 @@ class SnapshotSpaceTest {
         ConfigurationFixtures.with(
             "policies: [{id: p, volumes: [{name: a}], schedule: '@monthly',"
                 + " retention: {daily: 0, weekly: 0, monthly: 12}}]\n");
-    var suppositions = new ScenarioEvaluator(configuration, inventory, outlook, NOW);
+    var suppositions = new WhatIfScenarioEvaluator(configuration, inventory, outlook, NOW);
     var six =
         suppositions
-            .whatIf(pool, new WhatIfScenario.Keep("p", RetentionPeriod.MONTH, 6))
+            .whatIf(pool, new WhatIfScenario.Keep("p", RetentionCalendarPeriod.MONTH, 6))
             .orElseThrow();
     assertThat(six.bytes()).isEqualTo(12.0 * GIB);
     assertThat(six.change()).isEqualTo("p keeping 6 monthly snapshots");
     assertThat(six.gained()).isBetween(Duration.ofDays(23), Duration.ofDays(25));
     var none =
         suppositions
-            .whatIf(pool, new WhatIfScenario.Keep("", RetentionPeriod.MONTH, 0))
+            .whatIf(pool, new WhatIfScenario.Keep("", RetentionCalendarPeriod.MONTH, 0))
             .orElseThrow();
     assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
     var three = suppositions.whatIf(pool, new WhatIfScenario.DeleteOldest(3)).orElseThrow();
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
-    assertThat(suppositions.whatIf(pool, new WhatIfScenario.Keep("q", RetentionPeriod.MONTH, 0)))
+    assertThat(suppositions.whatIf(pool, new WhatIfScenario.Keep("q", RetentionCalendarPeriod.MONTH, 0)))
         .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
   }
 
@@ -121,13 +121,13 @@ class SnapshotSpaceTest {
         .write(directory, HostFixture.POOL);
 
     assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
-        .containsExactly(new SnapshotSpace("old-uuid", 7, 7));
+        .containsExactly(new ReclaimableSnapshotSpace("old-uuid", 7, 7));
   }
 
   @Test
   void snapshotUsageIsReadAndStored(@TempDir Path directory) throws Exception {
     var host = HostFixture.host("db1").with(HostFixture.thinSnapshot("a-1", "a-uuid", NOW));
-    host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
+    host.spaces = List.of(new ReclaimableSnapshotSpace("a-1-uuid", 3, 4));
     try (var database = StateDatabase.open(directory.resolve("state.db"))) {
       var monitors =
           new HostMonitorRegistry(TimeSeriesStore.open(database), (settings, at) -> Map.of());
@@ -157,7 +157,7 @@ class SnapshotSpaceTest {
           .containsOnlyKeys("a-1-uuid");
       assertThat(ExclusiveSizeCache.snapshots(directory, seen).values())
           .as("a list's count reaches forecasts, and a failed count leaves it")
-          .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));
+          .containsExactly(new ReclaimableSnapshotSpace("a-1-uuid", 2, 4));
     }
   }
 }

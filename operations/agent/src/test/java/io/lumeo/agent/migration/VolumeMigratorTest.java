@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotReplicator;
@@ -19,7 +19,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.storage.ForwardingStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -54,7 +54,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   @TempDir Path directory;
 
   private AgentFixture place;
-  private List<ConfigFileText> sources;
+  private List<ConfigSourceFile> sources;
   private Configuration configuration;
   private InMemoryStorageSystem near;
   private InMemoryStorageSystem far;
@@ -89,7 +89,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
     place = new AgentFixture(directory);
     configuration = place.configure(FAR);
     var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(directory, FAR);
-    sources = List.of(new ConfigFileText("lumeo.yaml", main));
+    sources = List.of(new ConfigSourceFile("lumeo.yaml", main));
     near = system("host");
     far = system("far");
     home = near.thinVolume("thin", "home", GIB);
@@ -248,7 +248,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   void unmanagedHostRecoversPlansButNotInspections() throws Exception {
     var endpoints = start(Optional.of("root@far"));
     migrator().snapshot(endpoints);
-    var pool = CopyTarget.on(endpoints.target(), Optional.empty()).pool().uuid();
+    var pool = SnapshotCopyTarget.on(endpoints.target(), Optional.empty()).pool().uuid();
     var tags = new TreeSet<>(List.of(VolumeTags.VERIFY));
     var source =
         far.apply(
@@ -369,7 +369,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   @Override
-  public void checkWritable(List<ConfigFileText> wanted) throws StorageSystemException {
+  public void checkWritable(List<ConfigSourceFile> wanted) throws StorageSystemException {
     if (!isWritable) {
       throw new StorageSystemException.Refused("not writable");
     }
@@ -395,7 +395,7 @@ class VolumeMigratorTest implements VolumeMigrator.Environment {
   }
 
   @Override
-  public <T> T within(Endpoints endpoints, VolumeMigrator.Work<RunContext, T> work)
+  public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
       throws StorageSystemException, IOException, InterruptedException {
     return work.with(place.on(endpoints.source()));
   }

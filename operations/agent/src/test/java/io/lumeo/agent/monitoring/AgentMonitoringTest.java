@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.forecast.ResourceUsage;
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.forecast.CapacityUsage;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
-import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -112,11 +112,11 @@ class AgentMonitoringTest {
       host.poolUsedBytes = 85 * HostFixture.GIB;
       station.hosts.add(host);
       station.poll();
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayStatus.WARNING);
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.WARNING);
       host.poolBytes += 20 * HostFixture.GIB;
       station.watch.onPoll(host.seen(station.now));
       station.watch.recheck("db1");
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayStatus.OK);
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
@@ -144,7 +144,7 @@ class AgentMonitoringTest {
 
       host.problems.clear();
       station.watch.checkAgain(station.watch.alerts().getFirst().alert());
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayStatus.OK);
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
@@ -155,14 +155,14 @@ class AgentMonitoringTest {
       station.silent.add(host);
       station.poll();
       assertThat(station.notifications()).isEmpty();
-      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayStatus.CRITICAL);
+      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayedHealthStatus.CRITICAL);
       station.polls(10);
       assertThat(station.notifications()).hasSize(1);
       station.silent.clear();
       station.hosts.add(host);
       station.poll();
       assertThat(station.notifications()).isEmpty();
-      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayStatus.OK);
+      assertThat(station.watch.statuses().overall()).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
@@ -190,11 +190,11 @@ class AgentMonitoringTest {
 
       host.poolHealth = new HealthStatus(HealthStatus.State.FAILED, "no leader");
       station.watch.onPoll(host.seen(station.now));
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayStatus.CRITICAL);
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.CRITICAL);
 
       host.poolHealth = HealthStatus.ok();
       station.watch.onPoll(host.seen(station.now));
-      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayStatus.OK);
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(DisplayedHealthStatus.OK);
     }
   }
 
@@ -209,8 +209,8 @@ class AgentMonitoringTest {
       station.polls(10);
       assertThat(station.watch.alerts()).isEmpty();
       var series = new SeriesKey("db1", HostFixture.POOL, SeriesMetric.DATA_USED);
-      assertThat(ResourceUsage.of(host.inventory(station.now)))
-          .extracting(ResourceUsage::series)
+      assertThat(CapacityUsage.of(host.inventory(station.now)))
+          .extracting(CapacityUsage::series)
           .doesNotContain(series);
       assertThat(new HostMonitor((_, _) -> Map.of()).onPoll(host.seen(station.now)).values())
           .doesNotContainKey(series);
@@ -371,7 +371,7 @@ class AgentMonitoringTest {
       report(station, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf("p"));
       report(station, ProblemCode.SNAPSHOT_RUN_FAILED, "vg0/a");
       report(station, ProblemCode.PLAN_UNFINISHED, "plan-7");
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       station.poll();
       assertThat(station.notifications())
           .singleElement()
@@ -453,15 +453,15 @@ class AgentMonitoringTest {
               SnapshotTags.of(
                   new PolicyRunKey("nightly", MonitoringHarness.START), "a-uuid", new TreeSet<>()));
       station.hosts.add(HostFixture.host("db1").with(snapshot));
-      var task = RecurringTask.snapshot("nightly");
+      var task = RecurringHostJob.snapshot("nightly");
       station.runs.handledUpTo(task, "db1", station.now);
-      ran(station, task, RunRecord.Result.DONE);
-      ran(station, RecurringTask.verification("nightly"), RunRecord.Result.DONE);
+      ran(station, task, JobRunRecord.Result.DONE);
+      ran(station, RecurringHostJob.verification("nightly"), JobRunRecord.Result.DONE);
       station.poll();
       assertThat(station.notifications()).isEmpty();
       // The next nightly run fails and is reported as overdue in the afternoon.
       station.now = Instant.parse("2026-03-03T03:00:00Z");
-      ran(station, task, RunRecord.Result.FAILED);
+      ran(station, task, JobRunRecord.Result.FAILED);
       station.poll();
       assertThat(station.notifications())
           .singleElement()
@@ -487,7 +487,7 @@ class AgentMonitoringTest {
             TOLD
                 + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', verification: {schedule: '@weekly', maximumAge: 8d}}]\n")) {
       station.hosts.add(HostFixture.host("db1"));
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       station.now = station.now.plus(Duration.ofDays(9));
       station.poll();
       assertThat(station.notifications().toString())
@@ -520,9 +520,9 @@ class AgentMonitoringTest {
     try (var station =
         station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
       station.hosts.add(HostFixture.host("db1"));
-      var task = RecurringTask.snapshot("p");
+      var task = RecurringHostJob.snapshot("p");
       station.runs.handledUpTo(task, "db1", station.now);
-      ran(station, task, RunRecord.Result.DONE);
+      ran(station, task, JobRunRecord.Result.DONE);
       station.runs.selected(task, "db1", 0); // they were moved to the other host
       station.runs.selected(task, "web1", 1);
       station.now = MonitoringHarness.START.plus(Duration.ofDays(4));
@@ -566,11 +566,11 @@ class AgentMonitoringTest {
     try (var station =
         station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@weekly'}]\n")) {
       station.hosts.add(HostFixture.host("db1"));
-      var task = RecurringTask.snapshot("p");
+      var task = RecurringHostJob.snapshot("p");
       station.runs.handledUpTo(task, "db1", station.now);
       station.poll();
       assertThat(station.notifications()).isEmpty();
-      ran(station, task, RunRecord.Result.PARTIAL);
+      ran(station, task, JobRunRecord.Result.PARTIAL);
       station.poll();
       assertThat(station.notifications())
           .singleElement()
@@ -578,7 +578,7 @@ class AgentMonitoringTest {
           .contains("Policy p on db1 did not take all of its snapshots")
           .contains("list-audit-log policy:p")
           .doesNotContain("overdue");
-      ran(station, task, RunRecord.Result.DONE);
+      ran(station, task, JobRunRecord.Result.DONE);
       station.polls(60);
       assertThat(station.notifications()).singleElement().asString().contains("resolved");
     }
@@ -597,24 +597,24 @@ class AgentMonitoringTest {
                     verification: {schedule: '@weekly'}
                 """)) {
       station.hosts.add(HostFixture.host("db1"));
-      var task = RecurringTask.verification("p");
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
-      ran(station, task, RunRecord.Result.INTERRUPTED);
+      var task = RecurringHostJob.verification("p");
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
+      ran(station, task, JobRunRecord.Result.INTERRUPTED);
       station.poll();
       assertThat(station.notifications()).as("it says nothing of any snapshot").isEmpty();
-      ran(station, task, RunRecord.Result.REFUSED);
+      ran(station, task, JobRunRecord.Result.REFUSED);
       station.poll();
       assertThat(station.notifications()).as("what is not verifiable is not damaged").isEmpty();
-      ran(station, task, RunRecord.Result.FAILED);
+      ran(station, task, JobRunRecord.Result.FAILED);
       station.poll();
       assertThat(station.notifications())
           .singleElement()
           .asString()
           .contains("Snapshots of policy p on db1 failed verification", "critical");
-      ran(station, task, RunRecord.Result.INTERRUPTED);
+      ran(station, task, JobRunRecord.Result.INTERRUPTED);
       station.polls(60);
       assertThat(station.notifications()).as("and proves none").isEmpty();
-      ran(station, task, RunRecord.Result.DONE);
+      ran(station, task, JobRunRecord.Result.DONE);
       station.polls(60);
       assertThat(station.notifications()).singleElement().asString().contains("resolved");
     }
@@ -634,9 +634,9 @@ class AgentMonitoringTest {
                   - {id: off, enabled: false, volumes: [{name: x}], schedule: '@daily'}
                 """)) {
       station.hosts.add(HostFixture.host("db1"));
-      station.runs.selected(RecurringTask.snapshot("typo"), "db1", 0);
-      station.runs.selected(RecurringTask.snapshot("gone"), "db1", 0);
-      station.runs.selected(RecurringTask.snapshot("one"), "db1", 1);
+      station.runs.selected(RecurringHostJob.snapshot("typo"), "db1", 0);
+      station.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 0);
+      station.runs.selected(RecurringHostJob.snapshot("one"), "db1", 1);
       station.polls(60);
       assertThat(station.notifications()).isEmpty();
       station.polls(2);
@@ -646,8 +646,8 @@ class AgentMonitoringTest {
           .asString()
           .contains("Policy gone matches no volume on any host")
           .contains("show-policy gone");
-      station.runs.selected(RecurringTask.snapshot("typo"), "web1", 0);
-      station.runs.selected(RecurringTask.snapshot("gone"), "db1", 1);
+      station.runs.selected(RecurringHostJob.snapshot("typo"), "web1", 0);
+      station.runs.selected(RecurringHostJob.snapshot("gone"), "db1", 1);
       station.polls(70);
       assertThat(station.notifications().toString())
           .contains("resolved")
@@ -688,9 +688,9 @@ class AgentMonitoringTest {
     }
   }
 
-  private static void ran(MonitoringHarness station, RecurringTask task, RunRecord.Result result) {
+  private static void ran(MonitoringHarness station, RecurringHostJob task, JobRunRecord.Result result) {
     station.runs.add(
-        task, "db1", station.now, new RunRecord.End(station.now, result, "the group is full"));
+        task, "db1", station.now, new JobRunRecord.End(station.now, result, "the group is full"));
   }
 
   @Test
@@ -702,7 +702,7 @@ class AgentMonitoringTest {
                     .formatted(pings.address()))) {
       station.poll();
       assertThat(pings.paths).isEmpty();
-      var task = RecurringTask.snapshot("p");
+      var task = RecurringHostJob.snapshot("p");
       station.runs.handledUpTo(task, "db1", station.now);
       var begun = station.now;
       station.runs.begin(task, "db1", begun, begun, begun);
@@ -711,10 +711,10 @@ class AgentMonitoringTest {
       station.restart();
       station.runs.end(
           station.runs.last(task, "db1").orElseThrow(),
-          new RunRecord.End(station.now, RunRecord.Result.DONE, "one snapshot"));
+          new JobRunRecord.End(station.now, JobRunRecord.Result.DONE, "one snapshot"));
       station.polls(3);
       assertThat(pings.paths).containsExactly("/secret/start", "/secret");
-      ran(station, task, RunRecord.Result.FAILED);
+      ran(station, task, JobRunRecord.Result.FAILED);
       station.polls(2);
       assertThat(pings.paths)
           .containsExactly("/secret/start", "/secret", "/secret/start", "/secret/fail");
@@ -729,12 +729,12 @@ class AgentMonitoringTest {
             station(
                 "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', ping: '%s'}]\n"
                     .formatted(pings.address()))) {
-      ran(station, RecurringTask.snapshot("p"), RunRecord.Result.FAILED);
+      ran(station, RecurringHostJob.snapshot("p"), JobRunRecord.Result.FAILED);
       station.runs.add(
-          RecurringTask.snapshot("p"),
+          RecurringHostJob.snapshot("p"),
           "web1",
           station.now,
-          new RunRecord.End(station.now, RunRecord.Result.DONE, "one snapshot"));
+          new JobRunRecord.End(station.now, JobRunRecord.Result.DONE, "one snapshot"));
       station.poll();
       assertThat(pings.paths).endsWith("/secret/fail").doesNotContain("/secret");
       assertThat(pings.bodies.getLast()).isEqualTo("db1: the group is full");
@@ -755,10 +755,10 @@ class AgentMonitoringTest {
       assertThat(failures(station).getFirst().entry().reason())
           .contains("was not delivered to team; giving up after attempt 12")
           .contains("/usr/bin/tell exited with status 3: the phone is dead");
-      assertThat(station.test("team").result()).isEqualTo(DeliveryAttempt.Result.GIVEN_UP);
+      assertThat(station.test("team").result()).isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
 
       station.programEnds = 0;
-      assertThat(station.test("team").result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+      assertThat(station.test("team").result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(station.notifications().getLast()).contains("This is a test of channel team");
     }
   }

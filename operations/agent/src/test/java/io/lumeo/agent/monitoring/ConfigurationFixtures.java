@@ -3,7 +3,7 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import java.util.List;
 
 /// Test configurations parsed from YAML.
@@ -21,7 +21,7 @@ public final class ConfigurationFixtures {
 
   static Configuration by(String yaml) {
     return switch (new ConfigurationReader()
-        .read(List.of(new ConfigFileText("lumeo.yaml", yaml)))) {
+        .read(List.of(new ConfigSourceFile("lumeo.yaml", yaml)))) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) -> throw new AssertionError(errors.toString());
     };

@@ -2,7 +2,7 @@ package io.lumeo.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -41,9 +41,9 @@ class ConfiguredChannelsTest {
           .as("a missing secret keeps nothing from starting")
           .contains("channel c: cannot read a secret from " + key);
       secret("key", "sesame");
-      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       secret("key", "open sesame");
-      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.signatures).hasSize(2).doesNotHaveDuplicates();
       assertThat(receiver.authorizations).containsOnly("Bearer t0ken");
       assertThat(receiver.bodies.getFirst()).contains("This is a test of channel c");
@@ -77,7 +77,7 @@ class ConfiguredChannelsTest {
     try (var receiver = RecordingPingServer.open()) {
       var configuration =
           channel("kind: alertmanager, token: env:TOKEN, url: '%s'".formatted(receiver.address()));
-      assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.paths).containsExactly("/secret/api/v2/alerts");
       var channel = configuration.channels().getFirst();
       assertThat(channel.requiresResend()).isTrue();
@@ -101,7 +101,7 @@ class ConfiguredChannelsTest {
   @Test
   void aProgramGetsTheMessageAndItsEndCounts() {
     var configuration = channel("kind: command, command: [/bin/page, storage]");
-    assertThat(test(configuration).result()).isEqualTo(DeliveryAttempt.Result.DELIVERED);
+    assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
     assertThat(programs.executed().getFirst().arguments()).containsExactly("/bin/page", "storage");
     programs = ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("exited with status 4: busy");
@@ -123,7 +123,7 @@ class ConfiguredChannelsTest {
     return ConfigurationFixtures.with("channels: [{name: c, %s}]\n".formatted(settings));
   }
 
-  private DeliveryAttempt test(Configuration configuration) {
+  private NotificationDeliveryAttempt test(Configuration configuration) {
     return OnDemandMonitoring.test(
         configuration.channels().getFirst(), secrets(), programs, () -> NOW);
   }

@@ -13,15 +13,15 @@ import io.lumeo.problem.Problem;
 import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.health.RemedyAdvisor;
@@ -61,7 +61,7 @@ public final class HostFixture {
   public final List<Volume> volumes = new ArrayList<>();
 
   /// The exclusive space of the snapshots; null if unreadable.
-  public @Nullable List<SnapshotSpace> spaces = List.of();
+  public @Nullable List<ReclaimableSnapshotSpace> spaces = List.of();
 
   HostFixture(String name) {
     this.name = name;
@@ -259,12 +259,12 @@ public final class HostFixture {
   /// polls.
   private record StubSystem(
       String name,
-      @Nullable List<SnapshotSpace> spaces,
+      @Nullable List<ReclaimableSnapshotSpace> spaces,
       List<Problem> problems,
       boolean isInventoryCheap)
       implements StorageSystem {
     @Override
-    public List<SnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
       if (spaces == null) {
         throw new StorageSystemException.CommandFailed(
             "thin_ls on %s is not there".formatted(name));
@@ -320,7 +320,7 @@ public final class HostFixture {
     }
 
     @Override
-    public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) {
+    public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress) {
       throw asked();
     }
   }

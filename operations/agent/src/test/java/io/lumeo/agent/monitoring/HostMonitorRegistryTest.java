@@ -8,7 +8,7 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
@@ -35,7 +35,7 @@ class HostMonitorRegistryTest {
   private String mute = "";
 
   @BeforeEach
-  void open() throws StateException {
+  void open() throws StateDatabaseException {
     database = StateDatabase.open(directory.resolve("state.db"));
     samples = TimeSeriesStore.open(database);
     monitors = new HostMonitorRegistry(samples, (host, inventoryAt) -> counters());

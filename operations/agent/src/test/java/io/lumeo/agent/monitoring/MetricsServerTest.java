@@ -3,7 +3,7 @@ package io.lumeo.agent.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.metrics.MetricSample;
-import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.metrics.PrometheusMetricsPage;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -23,7 +23,7 @@ class MetricsServerTest {
 
   @Test
   void newScrapeEvictsOldestUnreadOne() throws IOException {
-    var page = new MetricsPage();
+    var page = new PrometheusMetricsPage();
     var labels = Map.of("host", "h".repeat(PAGE_BYTES));
     page.update(List.of(MetricSample.of("lumeo_host_up", labels, 1)), Instant.now());
     var scrapes = new ArrayList<Socket>();

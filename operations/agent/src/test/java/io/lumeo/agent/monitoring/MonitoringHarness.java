@@ -3,12 +3,12 @@ package io.lumeo.agent.monitoring;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.alerts.channel.DeliveryAttempt;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.commands.CommandResult;
@@ -17,8 +17,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -51,19 +51,19 @@ final class MonitoringHarness implements AutoCloseable {
   final List<String> notifications = new ArrayList<>();
   final Map<String, DiskCounters> counters = new HashMap<>();
   int programEnds;
-  RunHistory runs;
+  JobRunHistory runs;
   ProblemStore problems;
   AuditLog audit;
   AgentMonitoring watch;
   StateDatabase database;
   private final Path directory;
-  private final StateLocation place;
+  private final StateDatabaseLocation place;
 
   MonitoringHarness(Path directory, String yaml) throws IOException {
     this(directory, new SqliteFile(directory.resolve("state.db")), yaml);
   }
 
-  MonitoringHarness(Path directory, StateLocation place, String yaml) throws IOException {
+  MonitoringHarness(Path directory, StateDatabaseLocation place, String yaml) throws IOException {
     this.directory = directory;
     this.place = place;
     this.configuration = configured(yaml);
@@ -80,12 +80,12 @@ final class MonitoringHarness implements AutoCloseable {
     database = StateDatabase.open(place);
     audit =
         AuditLog.open(
-            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
+            new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
             database,
             () -> now,
             new Random(1),
             SecretRedactor.none());
-    runs = RunHistory.open(database);
+    runs = JobRunHistory.open(database);
     problems = ProblemStore.open(database);
     var recorder = ChangeRecorder.open(audit, database);
     watch =
@@ -165,7 +165,7 @@ final class MonitoringHarness implements AutoCloseable {
   }
 
   /// Sends a test message to a channel.
-  DeliveryAttempt test(String name) {
+  NotificationDeliveryAttempt test(String name) {
     var channel =
         configuration.channels().stream().filter(any -> any.name().equals(name)).findFirst();
     return OnDemandMonitoring.test(

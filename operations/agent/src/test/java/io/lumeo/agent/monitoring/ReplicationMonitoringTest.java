@@ -5,7 +5,7 @@ import static io.lumeo.agent.AgentFixture.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
-import io.lumeo.agent.RecurringTask;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -57,7 +57,7 @@ class ReplicationMonitoringTest {
                     maximumAge: 3d
                     verification: {schedule: "@weekly", maximumAge: 9d}
             """);
-    place.runs().handledUpTo(RecurringTask.snapshot("p"), "host", START);
+    place.runs().handledUpTo(RecurringHostJob.snapshot("p"), "host", START);
   }
 
   @AfterEach
@@ -82,7 +82,7 @@ class ReplicationMonitoringTest {
   @Test
   void theAgeOfTheNewestCopyIsMeasuredFromWhenCopyingBegan() {
     assertThat(upTo()).as("nobody has looked yet").isNull();
-    var task = RecurringTask.copy(ID);
+    var task = RecurringHostJob.copy(ID);
     place.runs().handledUpTo(task, "host", START);
     place.runs().markHandled(task, "host", Instant.EPOCH, List.of());
     assertThat(upTo()).isEqualTo(START.getEpochSecond());

@@ -6,8 +6,8 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -19,9 +19,9 @@ import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.reports.HtmlReport;
-import io.lumeo.reports.MarkdownReport;
-import io.lumeo.reports.ReportedAction;
+import io.lumeo.reports.HtmlReportRenderer;
+import io.lumeo.reports.MarkdownReportRenderer;
+import io.lumeo.reports.ReportActivityEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -190,12 +190,12 @@ class ReportSchedulerTest {
           .with(HostFixture.snapshot("old-1", "old-uuid", station.now, 1));
       host.poolUsedBytes = 95 * HostFixture.GIB;
       station.hosts.add(host);
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       station.runs.add(
-          RecurringTask.snapshot("p"),
+          RecurringHostJob.snapshot("p"),
           "db1",
           station.now,
-          new RunRecord.End(station.now, RunRecord.Result.FAILED, ""));
+          new JobRunRecord.End(station.now, JobRunRecord.Result.FAILED, ""));
       station.problems.report(
           "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", station.now);
       done(station, "begin.snapshot.create", "db1", "one of many");
@@ -214,7 +214,7 @@ class ReportSchedulerTest {
       var demand = new OnDemandMonitoring(station.configuration, station.database, looks);
       var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
-      assertThat(MarkdownReport.render(all))
+      assertThat(MarkdownReportRenderer.render(all))
           .contains("Data of thin pool vg0/thin on db1 is 95 % full")
           .containsOnlyOnce("Policy p on db1 did not take all of its snapshots")
           .contains("the group is full")
@@ -226,9 +226,9 @@ class ReportSchedulerTest {
           .contains("Benchmark results", "write iops 812")
           .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
           .doesNotContain("one of many");
-      assertThat(HtmlReport.render(all)).contains("vg0/thin/data");
+      assertThat(HtmlReportRenderer.render(all)).contains("vg0/thin/data");
       var made = station.watch.report(settings(station, "all"), now.minus(Duration.ofDays(1)), now);
-      assertThat(MarkdownReport.render(made))
+      assertThat(MarkdownReportRenderer.render(made))
           .as("the agent itself knows how fast volumes were")
           .contains("vg0/data: latency was at least 30 ms for 5 minutes");
       var shorter = demand.report(settings(station, "short"), Duration.ofDays(1), now);
@@ -249,7 +249,7 @@ class ReportSchedulerTest {
   @Test
   void trashedSnapshotIsNotCountedAsRetained() throws IOException {
     try (var station = station("policies: [{id: p, volumes: [{name: a}], schedule: '@daily'}]\n")) {
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       var inventory =
           HostFixture.host("db1")
               .with(HostFixture.ofPolicy(HostFixture.thin("a-1"), "p"))
@@ -286,16 +286,16 @@ class ReportSchedulerTest {
                 SnapshotTags.of(new PolicyRunKey("p", at), "a-uuid", new TreeSet<>())));
       }
       station.hosts.add(host);
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       station.poll();
       var report =
           station.watch.report(
               settings(station, "all"), station.now.minus(Duration.ofDays(1)), station.now);
-      assertThat(MarkdownReport.render(report))
+      assertThat(MarkdownReportRenderer.render(report))
           .contains("Snapshots of p")
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
           .containsPattern("a-3 \\| to be deleted \\| day .* is past the 2 daily");
-      assertThat(HtmlReport.render(report))
+      assertThat(HtmlReportRenderer.render(report))
           .contains("to be deleted", "is past the 2 daily that are kept");
     }
   }
@@ -310,7 +310,7 @@ class ReportSchedulerTest {
       var demand = new OnDemandMonitoring(station.configuration, station.database, List.of());
 
       assertThat(demand.report(settings(station, "all"), Duration.ofDays(1), station.now).actions())
-          .extracting(ReportedAction::detail)
+          .extracting(ReportActivityEntry::detail)
           .doesNotHaveDuplicates()
           .hasSize(200)
           .startsWith("205")

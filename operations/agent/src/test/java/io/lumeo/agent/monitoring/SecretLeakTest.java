@@ -2,11 +2,11 @@ package io.lumeo.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.audit.AuditQuery;
-import io.lumeo.reports.HtmlReport;
-import io.lumeo.reports.MarkdownReport;
+import io.lumeo.reports.HtmlReportRenderer;
+import io.lumeo.reports.MarkdownReportRenderer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -43,12 +43,12 @@ class SecretLeakTest {
       var host = HostFixture.host("db1");
       host.poolUsedBytes = 95 * HostFixture.GIB;
       station.hosts.add(host);
-      station.runs.handledUpTo(RecurringTask.snapshot("p"), "db1", station.now);
+      station.runs.handledUpTo(RecurringHostJob.snapshot("p"), "db1", station.now);
       station.runs.add(
-          RecurringTask.snapshot("p"),
+          RecurringHostJob.snapshot("p"),
           "db1",
           station.now,
-          new RunRecord.End(station.now, RunRecord.Result.FAILED, "the group is full"));
+          new JobRunRecord.End(station.now, JobRunRecord.Result.FAILED, "the group is full"));
       while (failures(station) < 3) {
         station.poll();
         station.now = station.now.plus(Duration.ofMinutes(20));
@@ -60,8 +60,8 @@ class SecretLeakTest {
       }
       var settings = station.configuration.reports().getFirst();
       var report = station.watch.report(settings, MonitoringHarness.START, station.now);
-      assertThat(HtmlReport.render(report)).contains("message.deliver").doesNotContain(SECRET);
-      assertThat(MarkdownReport.render(report)).doesNotContain(SECRET);
+      assertThat(HtmlReportRenderer.render(report)).contains("message.deliver").doesNotContain(SECRET);
+      assertThat(MarkdownReportRenderer.render(report)).doesNotContain(SECRET);
       assertThat(station.problems.all().toString()).doesNotContain(SECRET);
     } finally {
       log.removeHandler(listener);

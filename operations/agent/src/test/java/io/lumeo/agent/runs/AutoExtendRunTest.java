@@ -7,12 +7,12 @@ import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.GrowthSettings;
-import io.lumeo.policies.GrowthDecision;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendDecision;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -64,7 +64,7 @@ class AutoExtendRunTest {
 
   private AutoExtendRun growth(boolean isDry) {
     return new AutoExtendRun(
-        new RunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
+        new JobRunContext(host(), place.state(isDry), new FakeForecasts(), () -> false));
   }
 
   private ManagedHost host() {
@@ -76,11 +76,11 @@ class AutoExtendRunTest {
                 : ScriptedCommandRunner.failure(1, "no such device")));
   }
 
-  private RunReport grow(String rules) throws Exception {
+  private JobRunReport grow(String rules) throws Exception {
     return grow(growth, rules);
   }
 
-  private RunReport grow(AutoExtendRun with, String rules) throws Exception {
+  private JobRunReport grow(AutoExtendRun with, String rules) throws Exception {
     place.configure("growth:\n" + rules);
     return with.run(system.inventory());
   }
@@ -217,13 +217,13 @@ class AutoExtendRunTest {
   private static ForecastSource dataFullInTwoHours() {
     return new ForecastSource() {
       @Override
-      public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+      public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
         return OptionalLong.of(0);
       }
 
       @Override
-      public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
-        return target == GrowthTarget.POOL_DATA
+      public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
+        return target == AutoExtendTargetKind.POOL_DATA
             ? Optional.of(Duration.ofHours(2))
             : Optional.empty();
       }
@@ -238,12 +238,12 @@ class AutoExtendRunTest {
   /// Returns the forecast that the test has currently set.
   private final class FakeForecasts implements ForecastSource {
     @Override
-    public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
       return forecasts.fillBytesPerHour(system, uuid, target);
     }
 
     @Override
-    public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
       return forecasts.timeToFull(system, uuid, target);
     }
 
@@ -385,7 +385,7 @@ class AutoExtendRunTest {
     assertThat(grown(rules, raw, new RaidLayout(1, 2)).allocatedBytes()).isEqualTo(24 << 20);
   }
 
-  private GrowthDecision.Grow grown(List<GrowthSettings> rules, String uuid, RaidLayout layout)
+  private AutoExtendDecision.Grow grown(List<GrowthSettings> rules, String uuid, RaidLayout layout)
       throws StorageSystemException {
     var seen = system.inventory();
     var volume = seen.volume(uuid).orElseThrow();
@@ -411,7 +411,7 @@ class AutoExtendRunTest {
     var inventory =
         new Inventory(
             seen.system(), seen.takenAt(), seen.pools(), List.of(laid), List.of(), List.of());
-    return (GrowthDecision.Grow)
+    return (AutoExtendDecision.Grow)
         AutoExtendCandidate.of("host", inventory, rules, forecasts)
             .getFirst()
             .decide(place.time.instant());

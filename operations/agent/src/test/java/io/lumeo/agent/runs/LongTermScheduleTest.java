@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -106,8 +106,8 @@ class LongTermScheduleTest {
       return new SnapshotScheduler(context(false));
     }
 
-    RunContext context(boolean isDry) {
-      return new RunContext(
+    JobRunContext context(boolean isDry) {
+      return new JobRunContext(
           host,
           place.state(isDry),
           ForecastSource.none(),
@@ -237,9 +237,9 @@ class LongTermScheduleTest {
     var due = history.terms.timetable().newestDue(now);
     var dry = history.context(true);
     var made =
-        history.place.runs().isBegun(RecurringTask.snapshot("p"), "host", due)
-            ? new RunReport()
-            : new SnapshotRun(dry, history.terms, due)
+        history.place.runs().isBegun(RecurringHostJob.snapshot("p"), "host", due)
+            ? new JobRunReport()
+            : new SnapshotPolicyRun(dry, history.terms, due)
                 .run(
                     VolumeSelection.uuids(
                         history.terms.volumes("host", history.system.inventory())),
@@ -247,7 +247,7 @@ class LongTermScheduleTest {
     var deleted = new RetentionRun(dry).runAfter(made, history.terms);
     var foretold = new TreeSet<String>();
     for (var line : made.lines()) {
-      if (line.result() instanceof ActionResult.DryRun(var plan)
+      if (line.result() instanceof JobActionResult.DryRun(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
         foretold.add("+" + change.name());
       }
@@ -276,7 +276,7 @@ class LongTermScheduleTest {
       var all = scheduled(history, next);
       assertThat(made).doesNotHaveDuplicates();
       assertThat(all).containsAll(made.stream().map(PolicyRunKey::scheduledAt).toList());
-      assertThat(made.size() + history.place.runs().skipped(RecurringTask.snapshot("p"), "host"))
+      assertThat(made.size() + history.place.runs().skipped(RecurringHostJob.snapshot("p"), "host"))
           .isEqualTo(all.size());
       assertThat(history.present()).hasSizeGreaterThanOrEqualTo(7);
     }
@@ -330,8 +330,8 @@ class LongTermScheduleTest {
       assertThat(purged).isGreaterThan(100);
       assertThat(history.place.runs().inProgress("host")).isEmpty();
       assertThat(
-              history.place.runs().latest(RecurringTask.snapshot("p"), "host", Integer.MAX_VALUE))
-          .allMatch(RunRecord::succeeded);
+              history.place.runs().latest(RecurringHostJob.snapshot("p"), "host", Integer.MAX_VALUE))
+          .allMatch(JobRunRecord::succeeded);
     }
   }
 

@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
@@ -92,8 +92,8 @@ class ScheduledMaintenanceTest {
     return new ScheduledMaintenance(context());
   }
 
-  private RunContext context() {
-    return new RunContext(
+  private JobRunContext context() {
+    return new JobRunContext(
         host(),
         place.state(),
         ForecastSource.none(),
@@ -132,10 +132,10 @@ class ScheduledMaintenanceTest {
     place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
   }
 
-  private RunRecord.End lastVerification() {
+  private JobRunRecord.End lastVerification() {
     return place
         .runs()
-        .last(RecurringTask.verification("nightly"), "host")
+        .last(RecurringHostJob.verification("nightly"), "host")
         .orElseThrow()
         .end()
         .orElseThrow();
@@ -155,7 +155,7 @@ class ScheduledMaintenanceTest {
           assertThat(request.checkFileSystem()).isTrue();
           assertThat(request.sentinels()).containsExactly("/PG_VERSION");
         });
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(lastVerification().detail())
         .isEqualTo("vg0/home: home-nightly-20260302T010000Z can be read: 2 checks passed");
     assertThat(place.records().stream().map(one -> one.entry().verb()))
@@ -171,9 +171,9 @@ class ScheduledMaintenanceTest {
     system.setReadable(snapshot.uuid(), false);
     upkeep().round(terms(configuration), configuration.trim());
 
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.FAILED);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.FAILED);
     assertThat(lastVerification().detail()).contains("its superblock is gone");
-    assertThat(place.runs().lastSuccess(RecurringTask.verification("nightly"), "host")).isEmpty();
+    assertThat(place.runs().lastSuccess(RecurringHostJob.verification("nightly"), "host")).isEmpty();
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
   }
 
@@ -185,7 +185,7 @@ class ScheduledMaintenanceTest {
         VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow().uuid());
     upkeep().round(terms(configuration), configuration.trim());
 
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(lastVerification().detail()).contains("is not verifiable", "it holds ntfs");
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.REFUSED);
   }
@@ -197,7 +197,7 @@ class ScheduledMaintenanceTest {
     "false, true, REFUSED, is not verifiable"
   })
   void rawDataIsDamageOnlyIfAnEarlierSnapshotHasASignature(
-      boolean wasRaw, boolean timesOut, RunRecord.Result result, String detail) throws Exception {
+      boolean wasRaw, boolean timesOut, JobRunRecord.Result result, String detail) throws Exception {
     var earlier = new Change.CreateSnapshot(home, "earlier", null, false, true, new TreeSet<>());
     system.apply(system.plan(earlier), ProgressMonitor.none());
     var configuration = verified("");
@@ -219,16 +219,16 @@ class ScheduledMaintenanceTest {
   void verifiableSnapshotsDetermineMixedResult() {
 
     var good =
-        new ActionResult.Done(
+        new JobActionResult.Done(
             new PlanOutcome("", PlanOutcome.Result.DONE, List.of(), List.of(), List.of()));
-    assertThat(List.<ActionResult>of(good, new ActionResult.Failed("damaged", false)))
+    assertThat(List.<JobActionResult>of(good, new JobActionResult.Failed("damaged", false)))
         .extracting(other -> {
-          var report = new RunReport();
-          report.add("windows", new ActionResult.Unsupported("it holds ntfs"));
+          var report = new JobRunReport();
+          report.add("windows", new JobActionResult.Unsupported("it holds ntfs"));
           report.add("linux", other);
           return report.result();
         })
-        .containsExactly(RunRecord.Result.DONE, RunRecord.Result.FAILED);
+        .containsExactly(JobRunRecord.Result.DONE, JobRunRecord.Result.FAILED);
   }
 
   @Test
@@ -256,7 +256,7 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     system.thinVolume("thin", "new", GIB);
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(system.inspections()).hasSize(1);
 
     place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z")); // and no snapshot was created
@@ -271,11 +271,11 @@ class ScheduledMaintenanceTest {
     place
         .runs()
         .handledUpTo(
-            RecurringTask.snapshot("nightly"), "host", place.time.instant()); // it begins now
+            RecurringHostJob.snapshot("nightly"), "host", place.time.instant()); // it begins now
     upkeep().round(terms(configuration), configuration.trim());
     place.time.passUntil(Instant.parse("2026-03-02T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(place.runs().last(RecurringTask.verification("nightly"), "host")).isEmpty();
+    assertThat(place.runs().last(RecurringHostJob.verification("nightly"), "host")).isEmpty();
   }
 
   @Test
@@ -285,11 +285,11 @@ class ScheduledMaintenanceTest {
     upkeep().round(terms(configuration), configuration.trim());
 
     assertThat(system.inspections())
-        .extracting(InspectionRequest::copyOut)
+        .extracting(SnapshotInspectionRequest::copyOut)
         .containsExactly(List.of("/SHA256SUMS"), List.of());
     assertThat(system.inspections().getLast().checksums())
         .isEqualTo(Map.of("etc/passwd", CHECKSUM));
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.DONE);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.DONE);
   }
 
   @Test
@@ -344,10 +344,10 @@ class ScheduledMaintenanceTest {
     stopping = true;
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("was interrupted; run it again");
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.INTERRUPTED);
 
     stopping = false;
-    var deadline = new RunDeadline(place.time, Duration.ofMinutes(1), () -> stopping);
+    var deadline = new JobRunDeadline(place.time, Duration.ofMinutes(1), () -> stopping);
     deadline.report("anything", 1, 2);
     assertThat(deadline.isCancelled()).isFalse();
     place.time.pass(Duration.ofMinutes(2));
@@ -359,7 +359,7 @@ class ScheduledMaintenanceTest {
     var configuration = verified("");
     untilVerification(configuration);
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
-    var run = new VerificationRun(context(), ProgressMonitor.none());
+    var run = new SnapshotVerificationRun(context(), ProgressMonitor.none());
     for (var mishap : List.of(InjectedFault.ANSWERS_GARBAGE, InjectedFault.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       var result =
@@ -373,22 +373,22 @@ class ScheduledMaintenanceTest {
 
   @Test
   void emptyInspectionVerifiesNothing() {
-    assertThat(new InspectionReport(List.of(), List.of()).passed()).isFalse();
+    assertThat(new SnapshotInspectionReport(List.of(), List.of()).passed()).isFalse();
   }
 
   @Test
   void jobInterruptedByRestartIsEnded() throws Exception {
     var configuration = verified("");
     var at = Instant.parse("2026-03-01T04:00:00Z");
-    place.runs().begin(RecurringTask.verification("nightly"), "host", at, at, at);
-    place.runs().begin(RecurringTask.trim("weekly"), "host", at, at, at);
-    place.runs().begin(RecurringTask.snapshot("nightly"), "host", at, at, at);
+    place.runs().begin(RecurringHostJob.verification("nightly"), "host", at, at, at);
+    place.runs().begin(RecurringHostJob.trim("weekly"), "host", at, at, at);
+    place.runs().begin(RecurringHostJob.snapshot("nightly"), "host", at, at, at);
     upkeep().round(terms(configuration), configuration.trim());
 
     assertThat(place.runs().inProgress("host"))
-        .extracting(RunRecord::task)
-        .containsExactly(RecurringTask.snapshot("nightly"));
-    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
+        .extracting(JobRunRecord::task)
+        .containsExactly(RecurringHostJob.snapshot("nightly"));
+    assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.INTERRUPTED);
     assertThat(place.results("run.interrupted")).containsOnly(AuditResult.FAILED).hasSize(2);
   }
 
@@ -414,8 +414,8 @@ class ScheduledMaintenanceTest {
     upkeep().round(List.of(), configuration.trim());
 
     var end =
-        place.runs().last(RecurringTask.trim("weekly"), "host").orElseThrow().end().orElseThrow();
-    assertThat(end.result()).isEqualTo(RunRecord.Result.DONE);
+        place.runs().last(RecurringHostJob.trim("weekly"), "host").orElseThrow().end().orElseThrow();
+    assertThat(end.result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
     assertThat(place.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
@@ -448,7 +448,7 @@ class ScheduledMaintenanceTest {
     assertThat(names).containsExactly("home");
     system.setMounted(home, false);
     var gain = TrimRun.run(context(), configuration.trim().getFirst(), List.of(home, "nothing"));
-    assertThat(gain.report().result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(gain.report().result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(gain.detail()).contains("home is not mounted");
   }
 
@@ -474,6 +474,6 @@ class ScheduledMaintenanceTest {
     assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);
     system.setHealth("thin", HealthStatus.ok());
     assertThat(TrimRun.run(context(), weekly, List.of(home)).report().result())
-        .isEqualTo(RunRecord.Result.DONE);
+        .isEqualTo(JobRunRecord.Result.DONE);
   }
 }

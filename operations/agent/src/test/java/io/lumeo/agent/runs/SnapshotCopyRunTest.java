@@ -9,7 +9,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.VolumeRange;
@@ -73,7 +73,7 @@ class SnapshotCopyRunTest {
 
   private static SnapshotCopyRun.Job job(ManagedHost from, Volume snapshot, ManagedHost to)
       throws StorageSystemException {
-    var there = CopyTarget.on(to, Optional.empty());
+    var there = SnapshotCopyTarget.on(to, Optional.empty());
     return SnapshotCopyRun.Job.of(
         from,
         from.system().inventory(),
@@ -84,7 +84,7 @@ class SnapshotCopyRunTest {
         "copy-to-backup");
   }
 
-  private CopyResult copy(Volume snapshot) throws StorageSystemException, IOException {
+  private SnapshotCopyResult copy(Volume snapshot) throws StorageSystemException, IOException {
     return run().copy(job(snapshot), ProgressMonitor.none());
   }
 
@@ -210,16 +210,16 @@ class SnapshotCopyRunTest {
   void copyGoesToRequestedPool() throws StorageSystemException {
     backup.thinPool("vg1", "slow", GIB, GIB);
     var host = AgentFixture.host(backup);
-    assertThatThrownBy(() -> CopyTarget.on(host, Optional.empty()))
+    assertThatThrownBy(() -> SnapshotCopyTarget.on(host, Optional.empty()))
         .hasMessageContaining("specify one of: vg1/copies, vg1/slow");
-    assertThatThrownBy(() -> CopyTarget.on(host, Optional.of("vg1/quick")))
+    assertThatThrownBy(() -> SnapshotCopyTarget.on(host, Optional.of("vg1/quick")))
         .hasMessageContaining("no thin pool vg1/quick to hold copies; it has vg1/copies, vg1/slow");
-    var slow = CopyTarget.on(host, Optional.of("vg1/slow"));
+    var slow = SnapshotCopyTarget.on(host, Optional.of("vg1/slow"));
     assertThat(slow.pool().name()).isEqualTo("slow");
-    assertThat(CopyTarget.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
+    assertThat(SnapshotCopyTarget.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
     assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
     backup.thinVolume("slow", "a.x", GIB);
-    assertThat(CopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
+    assertThat(SnapshotCopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
     assertThat(slow.freeName("a".repeat(200), "home-20260301T120000Z"))
         .hasSizeLessThan(127)
         .endsWith("a.home-20260301T120000Z");

@@ -4,8 +4,8 @@ import static io.lumeo.agent.AgentFixture.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -215,7 +215,7 @@ class SnapshotReplicatorTest {
     assertThat(newest.name()).isEqualTo("host.home-p-20260309T023000Z");
     assertThat(newest.origin()).isEqualTo(home);
     assertThat(held()).containsExactly("home-p-20260309T023000Z");
-    assertThat(place.runs().handledUpTo(RecurringTask.copy(ID), "host", Instant.MAX))
+    assertThat(place.runs().handledUpTo(RecurringHostJob.copy(ID), "host", Instant.MAX))
         .isEqualTo(newest.createdAt());
     assertThat(place.problems().all()).isEmpty();
     var trashed = place.records("snapshot.delete").getFirst().entry();
@@ -259,7 +259,7 @@ class SnapshotReplicatorTest {
         .matches(problem -> problem.code() == ProblemCode.COPY_FAILED)
         .matches(problem -> problem.subject().equals(ID))
         .matches(problem -> problem.detail().equals("backup does not answer"));
-    assertThat(CopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
+    assertThat(SnapshotCopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
         .as("alerts and reports hear of it, though it was never reached")
         .singleElement()
         .matches(standing -> standing.upTo() == null);
@@ -397,7 +397,7 @@ class SnapshotReplicatorTest {
 
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
-      assertThat(new PlanRecovery(AgentFixture.host(system), place.state()).recover()).isTrue();
+      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), place.state()).recover()).isTrue();
     }
   }
 

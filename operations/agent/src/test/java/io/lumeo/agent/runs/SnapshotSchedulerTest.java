@@ -7,17 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringTask;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.policies.GrowthTarget;
+import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
@@ -107,7 +107,7 @@ class SnapshotSchedulerTest {
 
   private SnapshotScheduler protection(ManagedHost host) {
     return new SnapshotScheduler(
-        new RunContext(
+        new JobRunContext(
             host,
             place.state(),
             ForecastSource.none(),
@@ -167,7 +167,7 @@ class SnapshotSchedulerTest {
           assertThat(SnapshotTags.run(snapshot.tags()))
               .isEqualTo(new PolicyRunKey("nightly", Instant.parse("2026-03-02T01:00:00Z")));
         });
-    assertThat(place.runs().lastSuccess(RecurringTask.snapshot("nightly"), "host"))
+    assertThat(place.runs().lastSuccess(RecurringHostJob.snapshot("nightly"), "host"))
         .get()
         .satisfies(run -> {
           assertThat(run.scheduledAt()).isEqualTo("2026-03-02T01:00:00Z");
@@ -263,7 +263,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names())
         .containsExactly("home-nightly-20260302T010000Z", "home-nightly-20260306T010000Z");
-    assertThat(place.runs().skipped(RecurringTask.snapshot("nightly"), "host")).isEqualTo(3);
+    assertThat(place.runs().skipped(RecurringHostJob.snapshot("nightly"), "host")).isEqualTo(3);
     assertThat(place.records("snapshot.skip"))
         .singleElement()
         .satisfies(one -> {
@@ -301,9 +301,9 @@ class SnapshotSchedulerTest {
     assertThat(place.records("snapshot.delete").getFirst().entry().reason())
         .contains("day 2026-03-02 is past the 3 daily that are kept");
     assertThat(place.results("trash.purge")).containsExactly(AuditResult.DONE);
-    assertThat(place.runs().last(RecurringTask.retention("nightly"), "host"))
+    assertThat(place.runs().last(RecurringHostJob.retention("nightly"), "host"))
         .get()
-        .matches(RunRecord::succeeded);
+        .matches(JobRunRecord::succeeded);
     at("2026-03-07T00:59:00Z");
     assertThat(system.inventory().volumes()).hasSize(2 + 3 + 1);
   }
@@ -370,7 +370,7 @@ class SnapshotSchedulerTest {
     var gone = new RetentionRun(place.on(host(), true)).runAfter(dry, terms.getFirst());
     assertThat(gone.lines())
         .as("it goes because of the new one")
-        .extracting(RunReport.Line::object)
+        .extracting(JobRunReport.Line::object)
         .containsExactly("home-nightly-20260302T010000Z");
     assertThat(names()).hasSize(3);
 
@@ -378,9 +378,9 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private RunReport run(boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes)
+  private JobRunReport run(boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes)
       throws Exception {
-    return new SnapshotRun(place.on(host(), isDry), terms, key.scheduledAt())
+    return new SnapshotPolicyRun(place.on(host(), isDry), terms, key.scheduledAt())
         .run(new TreeSet<>(volumes), system.basicInventory());
   }
 
@@ -411,7 +411,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3);
     assertThat(place.results("snapshot.hold")).containsExactly(AuditResult.DONE);
     assertThat(restores.hold(host(), snapshots().getFirst(), "no way!"))
-        .isInstanceOf(ActionResult.Refused.class);
+        .isInstanceOf(JobActionResult.Refused.class);
   }
 
   @Test
@@ -452,7 +452,7 @@ class SnapshotSchedulerTest {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(nightly());
     }
-    assertThat(place.runs().selected(RecurringTask.snapshot("nightly"), "host")).hasValue(1);
+    assertThat(place.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(1);
     assertThat(names()).hasSize(3);
 
     var renamed =
@@ -473,7 +473,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names())
         .containsExactly("home-nightly-20260303T010000Z", "home-nightly-20260304T010000Z");
-    assertThat(place.runs().selected(RecurringTask.snapshot("nightly"), "host")).hasValue(0);
+    assertThat(place.runs().selected(RecurringHostJob.snapshot("nightly"), "host")).hasValue(0);
     assertThat(place.results("snapshot.delete")).containsExactly(AuditResult.DONE);
   }
 
@@ -528,12 +528,12 @@ class SnapshotSchedulerTest {
     assertThat(
             place
                 .runs()
-                .last(RecurringTask.snapshot("hooked"), "host")
+                .last(RecurringHostJob.snapshot("hooked"), "host")
                 .orElseThrow()
                 .end()
                 .orElseThrow()
                 .result())
-        .isEqualTo(RunRecord.Result.FAILED);
+        .isEqualTo(JobRunRecord.Result.FAILED);
   }
 
   @Test
@@ -659,7 +659,7 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), ProgressMonitor.none());
@@ -667,7 +667,7 @@ class SnapshotSchedulerTest {
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -677,7 +677,7 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
@@ -688,7 +688,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(place.time.instant());
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -700,9 +700,9 @@ class SnapshotSchedulerTest {
     run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var group = names();
 
-    var late = new SnapshotRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
+    var late = new SnapshotPolicyRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
 
-    assertThat(late.result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(late.result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(names()).hasSize(2).isEqualTo(group);
   }
 
@@ -717,7 +717,7 @@ class SnapshotSchedulerTest {
 
     var late = run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
 
-    assertThat(late.result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(late.result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(names()).hasSize(1).isEqualTo(half);
   }
 
@@ -727,7 +727,7 @@ class SnapshotSchedulerTest {
     protection().round(together());
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
-    place.runs().begin(RecurringTask.snapshot("pair"), "host", scheduled, scheduled, scheduled);
+    place.runs().begin(RecurringHostJob.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, together().getFirst(), new PolicyRunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
     place.restart();
@@ -747,7 +747,7 @@ class SnapshotSchedulerTest {
                 """));
 
     assertThat(snapshots()).isEqualTo(made);
-    assertThat(place.runs().last(RecurringTask.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -921,7 +921,7 @@ class SnapshotSchedulerTest {
         List.of(
             refusal("kind: classic", "home", "home is thin"),
             refusal("kind: thin", "raw", "raw does not support thin snapshots"));
-    assertThat(choices).allMatch(SnapshotDecision.Refused.class::isInstance);
+    assertThat(choices).allMatch(SnapshotCreationDecision.Refused.class::isInstance);
 
     system.setAutoExtend("thin", new Pool.AutoExtendRule(70, 20, true, null));
     system.write(home, 8 * GIB);
@@ -929,20 +929,20 @@ class SnapshotSchedulerTest {
     for (var i = 0; i < 20; i++) {
       system.write(home, GIB);
     }
-    assertThat(((SnapshotDecision.Refused) choice("kind: auto", "home", "")).reason())
+    assertThat(((SnapshotCreationDecision.Refused) choice("kind: auto", "home", "")).reason())
         .contains("above the 70 % auto-extend threshold");
   }
 
-  private SnapshotDecision refusal(String kind, String volume, String arguments) throws Exception {
+  private SnapshotCreationDecision refusal(String kind, String volume, String arguments) throws Exception {
     if (system.inventory().volume("vg0/raw").isEmpty()) {
       system.thickVolume("vg0", "raw", GIB);
     }
     var choice = choice(kind, volume, "");
-    assertThat(((SnapshotDecision.Refused) choice).reason()).contains(arguments);
+    assertThat(((SnapshotCreationDecision.Refused) choice).reason()).contains(arguments);
     return choice;
   }
 
-  private SnapshotDecision choice(String snapshot, String volume, String more) throws Exception {
+  private SnapshotCreationDecision choice(String snapshot, String volume, String more) throws Exception {
     var terms =
         policies(
                 """
@@ -960,12 +960,12 @@ class SnapshotSchedulerTest {
     var forecasts =
         new ForecastSource() {
           @Override
-          public OptionalLong fillBytesPerHour(String host, String uuid, GrowthTarget target) {
+          public OptionalLong fillBytesPerHour(String host, String uuid, AutoExtendTargetKind target) {
             return OptionalLong.empty();
           }
 
           @Override
-          public Optional<Duration> timeToFull(String host, String uuid, GrowthTarget target) {
+          public Optional<Duration> timeToFull(String host, String uuid, AutoExtendTargetKind target) {
             return Optional.empty();
           }
 
@@ -974,8 +974,8 @@ class SnapshotSchedulerTest {
             return OptionalLong.of(GIB / 24);
           }
         };
-    return SnapshotDecision.of(
-        new RunContext(host(), place.state(), forecasts, () -> false),
+    return SnapshotCreationDecision.of(
+        new JobRunContext(host(), place.state(), forecasts, () -> false),
         terms,
         new PolicyRunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
         SnapshotIndex.of(inventory),
@@ -988,11 +988,11 @@ class SnapshotSchedulerTest {
     system.thickVolume("vg0", "raw", 10 * GIB);
 
     // 1 GiB a day, at most two snapshots of one day each, doubled as a safety margin.
-    assertThat(((SnapshotDecision.Create) choice("kind: auto", "raw", "")).change().store())
+    assertThat(((SnapshotCreationDecision.Create) choice("kind: auto", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(4 * GIB));
-    assertThat(((SnapshotDecision.Create) choice("store: 10%", "raw", "")).change().store())
+    assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).change().store())
         .isEqualTo(new Change.StoreSize.Bytes(GIB));
-    assertThat(((SnapshotDecision.Create) choice("store: 10%", "raw", "")).reason())
+    assertThat(((SnapshotCreationDecision.Create) choice("store: 10%", "raw", "")).reason())
         .contains("10 % as configured");
   }
 
@@ -1034,7 +1034,7 @@ class SnapshotSchedulerTest {
             terms.getFirst(),
             new PolicyRunKey("nightly", Instant.parse("2026-03-07T01:00:00Z")),
             Set.of(home));
-    assertThat(dry.result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(dry.result()).isEqualTo(JobRunRecord.Result.REFUSED);
   }
 
   @Test
@@ -1089,7 +1089,7 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).hasSize(2);
     assertThat(place.runs().inProgress("host")).isEmpty();
-    assertThat(place.runs().latest(RecurringTask.snapshot("two"), "host", 9)).hasSize(1);
+    assertThat(place.runs().latest(RecurringHostJob.snapshot("two"), "host", 9)).hasSize(1);
     // The paused application is resumed even though no snapshot remained to be taken.
     assertThat(hooks).containsExactly("/bin/go");
   }
@@ -1106,7 +1106,7 @@ class SnapshotSchedulerTest {
                 after:
                   - command: [/bin/go]
             """);
-    var task = RecurringTask.snapshot("old");
+    var task = RecurringHostJob.snapshot("old");
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
@@ -1185,7 +1185,7 @@ class SnapshotSchedulerTest {
                 after:
                   - command: [/bin/go]
             """);
-    var task = RecurringTask.snapshot("old");
+    var task = RecurringHostJob.snapshot("old");
     protection().round(terms);
     var scheduled = Instant.parse("2026-03-02T01:00:00Z");
     at("2026-03-02T01:00:00Z");
@@ -1197,16 +1197,16 @@ class SnapshotSchedulerTest {
     assertThat(hooks).containsExactly("/bin/go");
     assertThat(place.runs().last(task, "host").orElseThrow().end().orElseThrow())
         .satisfies(end -> {
-          assertThat(end.result()).isEqualTo(RunRecord.Result.FAILED);
+          assertThat(end.result()).isEqualTo(JobRunRecord.Result.FAILED);
           assertThat(end.detail()).contains("too late to resume");
         });
 
-    place.runs().begin(RecurringTask.snapshot("gone"), "host", scheduled, scheduled, scheduled);
+    place.runs().begin(RecurringHostJob.snapshot("gone"), "host", scheduled, scheduled, scheduled);
     protection().round(terms);
     assertThat(
             place
                 .runs()
-                .last(RecurringTask.snapshot("gone"), "host")
+                .last(RecurringHostJob.snapshot("gone"), "host")
                 .orElseThrow()
                 .end()
                 .orElseThrow()
@@ -1335,7 +1335,7 @@ class SnapshotSchedulerTest {
     var seen = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(InjectedFault.IS_NOT_REACHED));
     protection().round(nightly(), seen);
-    assertThat(place.runs().firstSeen(RecurringTask.snapshot("nightly"), "host")).isPresent();
+    assertThat(place.runs().firstSeen(RecurringHostJob.snapshot("nightly"), "host")).isPresent();
   }
 
   @Test
@@ -1369,7 +1369,7 @@ class SnapshotSchedulerTest {
                 schedule: 0 1 * * *
             """);
     assertThat(protection().round(terms)).isEqualTo(Instant.MAX);
-    assertThat(place.runs().firstSeen(RecurringTask.snapshot("others"), "host")).isEmpty();
+    assertThat(place.runs().firstSeen(RecurringHostJob.snapshot("others"), "host")).isEmpty();
   }
 
   @Test

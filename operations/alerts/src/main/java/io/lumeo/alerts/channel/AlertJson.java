@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -23,10 +23,10 @@ public final class AlertJson {
         Json.read("the row", json.getBytes(StandardCharsets.UTF_8)), type);
   }
 
-  static Map<String, Object> payload(AlertMessage message) {
+  static Map<String, Object> payload(AlertNotificationBatch message) {
     var json = new LinkedHashMap<String, Object>();
     json.put("apiVersion", "lumeo/v1");
-    json.put("kind", "AlertMessage");
+    json.put("kind", "AlertNotificationBatch");
     json.put("id", message.id());
     json.put("at", message.at());
     json.put("subject", message.subject());

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.common.json.Json;
 import java.net.URI;
@@ -45,10 +45,10 @@ public record AlertmanagerChannel(
   }
 
   @Override
-  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
     var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
     var url = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
-    WebhookSender.withTimeout(timeout, AddressFilter.ANY)
+    WebhookSender.withTimeout(timeout, SsrfAddressFilter.ANY)
         .post(url, context.headers(name, token), Json.write(alerts));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertTemplates;
 
 /// An email, as plain text and as HTML.
@@ -15,10 +15,10 @@ public record Email(String id, String subject, String text, String html) {
     subject = AlertTemplates.oneLine(subject);
   }
 
-  static Email of(AlertMessage message) {
+  static Email of(AlertNotificationBatch message) {
     var html = new StringBuilder("<!DOCTYPE html><html><body style=\"font-family:sans-serif\">");
     for (var notice : message.notices()) {
-      html.append("<h3>").append(escaped(AlertMessage.heading(notice) + notice.text().title()));
+      html.append("<h3>").append(escaped(AlertNotificationBatch.heading(notice) + notice.text().title()));
       html.append("</h3>");
       if (notice.isResolved()) {
         html.append("<p>Resolved at ").append(notice.endedAt()).append(".</p>");

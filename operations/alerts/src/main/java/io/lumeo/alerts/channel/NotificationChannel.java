@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.AlertText;
 import java.util.List;
@@ -20,8 +20,8 @@ public interface NotificationChannel {
   /// Delivers a message. It may come twice with the same id, since the first try may have arrived
   /// unacknowledged.
   ///
-  /// @throws DeliveryException if the receiver did not take it
-  void deliver(AlertMessage message, ChannelContext context) throws DeliveryException;
+  /// @throws NotificationDeliveryException if the receiver did not take it
+  void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException;
 
   /// How often a failed delivery is tried again.
   default int retries() {
@@ -40,7 +40,7 @@ public interface NotificationChannel {
   }
 
   /// Sends a test message immediately, without retries.
-  default DeliveryAttempt test(ChannelContext context) {
+  default NotificationDeliveryAttempt test(NotificationChannelContext context) {
     var now = context.clock().instant();
     var text =
         new AlertText(
@@ -48,8 +48,8 @@ public interface NotificationChannel {
             "This message was sent to check that notifications arrive.",
             List.of("No action is required."));
     var notice = AlertNotification.info("Test", Map.of("channel", name()), text, now);
-    var message = new AlertMessage("test-" + now.toEpochMilli(), now, List.of(notice));
-    return DeliveryAttempt.attempt(
+    var message = new AlertNotificationBatch("test-" + now.toEpochMilli(), now, List.of(notice));
+    return NotificationDeliveryAttempt.attempt(
         name(), message.id(), 1, 0, now, now, () -> deliver(message, context));
   }
 }

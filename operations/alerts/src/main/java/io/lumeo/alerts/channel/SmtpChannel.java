@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertTemplates;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.MessagingException;
@@ -68,19 +68,19 @@ public record SmtpChannel(
   }
 
   @Override
-  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
     send(Email.of(message), context);
   }
 
   /// Sends a mail, such as a report.
   ///
-  /// @throws DeliveryException if the server did not take it
-  public void send(Email mail, ChannelContext context) throws DeliveryException {
+  /// @throws NotificationDeliveryException if the server did not take it
+  public void send(Email mail, NotificationChannelContext context) throws NotificationDeliveryException {
     send(mail, context, new Properties());
   }
 
   /// @param properties additional mail session properties, such as TLS trust settings
-  void send(Email mail, ChannelContext context, Properties properties) throws DeliveryException {
+  void send(Email mail, NotificationChannelContext context, Properties properties) throws NotificationDeliveryException {
     var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
       var mimeMessage = mimeMessage(session(properties), mail, context.clock().instant());
@@ -94,13 +94,13 @@ public record SmtpChannel(
           secret.removeFrom(
               "mail through %s:%d failed: %s".formatted(server, port, e.getMessage()));
       throw e instanceof SendFailedException
-          ? DeliveryException.permanent(reason + "; check the addresses")
-          : DeliveryException.temporary(reason);
+          ? NotificationDeliveryException.permanent(reason + "; check the addresses")
+          : NotificationDeliveryException.temporary(reason);
     }
   }
 
   private MimeMessage mimeMessage(Session session, Email mail, Instant now)
-      throws MessagingException, DeliveryException {
+      throws MessagingException, NotificationDeliveryException {
     var sender = address(from);
     var mimeMessage = new StableIdMessage(session, mail.id(), sender.getAddress());
     mimeMessage.setFrom(sender);
@@ -118,14 +118,14 @@ public record SmtpChannel(
     return mimeMessage;
   }
 
-  private InternetAddress address(String text) throws DeliveryException {
+  private InternetAddress address(String text) throws NotificationDeliveryException {
     try {
       if (!AlertTemplates.oneLine(text).equals(text)) {
         throw new AddressException("it contains control characters");
       }
       return new InternetAddress(text, true);
     } catch (AddressException e) {
-      throw ChannelContext.unusable(
+      throw NotificationChannelContext.unusable(
           name, "invalid email address '%s': %s".formatted(text, e.getMessage()));
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ public record WebhookChannel(
   }
 
   @Override
-  public void deliver(AlertMessage message, ChannelContext context) throws DeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
     var url = context.address(name, address);
     var body = template.body(message, url);
     var headers = context.headers(name, token);
@@ -45,7 +45,7 @@ public record WebhookChannel(
       var seconds = context.clock().instant().getEpochSecond();
       headers.put("Lumeo-Signature", signature(context.read(name, secret.get()), seconds, body));
     }
-    WebhookSender.withTimeout(timeout, allowPrivate ? AddressFilter.ANY : AddressFilter.PUBLIC_ONLY)
+    WebhookSender.withTimeout(timeout, allowPrivate ? SsrfAddressFilter.ANY : SsrfAddressFilter.PUBLIC_ONLY)
         .post(template.address(url), headers, body);
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.common.json.Json;
 import io.lumeo.problem.Severity;
 import java.net.URI;
@@ -25,7 +25,7 @@ public enum WebhookFormat {
   private static final int DISCORD_LIMIT = 1_900;
   private static final int NTFY_LIMIT = 3_000;
 
-  byte[] body(AlertMessage message, URI address) {
+  byte[] body(AlertNotificationBatch message, URI address) {
     return Json.write(
         switch (this) {
           case GENERIC -> AlertJson.payload(message);
@@ -40,7 +40,7 @@ public enum WebhookFormat {
     return this == NTFY ? configured.resolve(".") : configured;
   }
 
-  private static Map<String, Object> ntfy(AlertMessage message, URI address) {
+  private static Map<String, Object> ntfy(AlertNotificationBatch message, URI address) {
     var first = message.notices().getFirst();
     var path = address.getPath();
     var json = new LinkedHashMap<String, Object>();
@@ -69,13 +69,13 @@ public enum WebhookFormat {
   }
 
   /// Slack treats only `&`, `<` and `>` as control characters.
-  private static Map<String, Object> slack(AlertMessage message) {
+  private static Map<String, Object> slack(AlertNotificationBatch message) {
     var text = "*" + message.subject() + "*\n" + message.text();
     var escaped = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
     return Map.of("text", truncate(escaped, SLACK_LIMIT));
   }
 
-  private static Map<String, Object> discord(AlertMessage message) {
+  private static Map<String, Object> discord(AlertNotificationBatch message) {
     var json = new LinkedHashMap<String, Object>();
     json.put("content", truncate(message.subject() + "\n" + message.text(), DISCORD_LIMIT));
     json.put("allowed_mentions", Map.of("parse", List.of()));

@@ -1,7 +1,7 @@
 package io.lumeo.alerts.metrics;
 
 import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.alerts.DisplayStatus;
+import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.MetricExpression;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.problem.Problem;
@@ -214,7 +214,7 @@ public final class StorageMetrics {
         labels,
         Math.max(
             missingDevices(group.uuid()),
-            DisplayStatus.of(group.health()) == DisplayStatus.OK ? 0 : 1));
+            DisplayedHealthStatus.of(group.health()) == DisplayedHealthStatus.OK ? 0 : 1));
     inventory.pools().stream()
         .filter(pool -> group.uuid().equals(pool.parent()))
         .mapToLong(StorageMetrics::nextStepBytes)

@@ -56,7 +56,7 @@ class LocalChannelsTest {
   void aProgramGetsTheMessageOnItsInputAndNothingInItsArguments() throws Exception {
     var given = new ArrayList<String>();
     var channel =
-        new CommandChannel(
+        new ExecNotificationChannel(
             "script", List.of("/usr/local/bin/tell", "--ops"), Duration.ofSeconds(30));
     ProgramRunner programs =
         (arguments, input, deadline) -> {
@@ -76,15 +76,15 @@ class LocalChannelsTest {
   @Test
   void aProgramThatFailsIsTriedAgainAndItsComplaintIsKeptShort() {
     assertThatThrownBy(() -> told(new ExitResult(3, "no\nline".repeat(100))))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageStartingWith("/bin/tell exited with status 3: no?line")
         .satisfies(failure -> assertThat(failure.getMessage()).hasSizeLessThan(260));
     assertThatThrownBy(() -> told(null))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessage("cannot run /bin/tell: timed out");
   }
 
-  private static void told(ExitResult ending) throws DeliveryException {
+  private static void told(ExitResult ending) throws NotificationDeliveryException {
     ProgramRunner programs =
         (arguments, input, deadline) -> {
           if (ending == null) {
@@ -92,7 +92,7 @@ class LocalChannelsTest {
           }
           return ending;
         };
-    new CommandChannel("script", List.of("/bin/tell"), Duration.ofSeconds(30))
+    new ExecNotificationChannel("script", List.of("/bin/tell"), Duration.ofSeconds(30))
         .deliver(
             AlertFixtures.firing("snap"), AlertFixtures.context(programs, () -> AlertFixtures.AT));
   }

@@ -7,7 +7,7 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
 import io.lumeo.alerts.AlertFixtures;
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.TestCertificate;
 import io.lumeo.alerts.channel.SmtpChannel.Security;
 import jakarta.mail.Message.RecipientType;
@@ -90,7 +90,7 @@ class SmtpChannelTest {
   }
 
   /// Sends a message, trusting the test certificate.
-  private static void send(SmtpChannel channel, AlertMessage message) throws DeliveryException {
+  private static void send(SmtpChannel channel, AlertNotificationBatch message) throws NotificationDeliveryException {
     var trusting = new Properties();
     trusting.put("mail.smtp.ssl.socketFactory", certificate.context().getSocketFactory());
     channel.send(Email.of(message), AlertFixtures.CONTEXT, trusting);
@@ -228,7 +228,7 @@ class SmtpChannelTest {
   void aServerWithoutStarttlsGetsNeitherLetterNorPassword() {
     var channel = start("smtp", Security.STARTTLS, "lumeo", PASSWORD);
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining("STARTTLS is required")
         .hasMessageNotContaining(PASSWORD);
     assertThat(server.getReceivedMessages()).isEmpty();
@@ -238,7 +238,7 @@ class SmtpChannelTest {
   void wrongPasswordIsNotLeaked() {
     var channel = start("smtps", Security.TLS, "lumeo", "wr0ng-w0rd");
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining("mail through 127.0.0.1:")
         .hasMessageNotContaining("wr0ng-w0rd");
     assertThat(start("smtp", Security.TLS, "lumeo", PASSWORD).toString())
@@ -251,7 +251,7 @@ class SmtpChannelTest {
     var untrusting = start("smtps", Security.TLS, "lumeo", PASSWORD);
     assertThatThrownBy(
             () -> untrusting.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
-        .isInstanceOf(DeliveryException.class);
+        .isInstanceOf(NotificationDeliveryException.class);
     assertThat(server.getReceivedMessages()).isEmpty();
   }
 
@@ -264,8 +264,8 @@ class SmtpChannelTest {
     var channel = channel(port, Security.NONE, null, null, RECEIVERS);
     assertThat(channel.name()).isEqualTo("mail");
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
-        .isInstanceOf(DeliveryException.class)
-        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
+        .isInstanceOf(NotificationDeliveryException.class)
+        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @ParameterizedTest
@@ -273,7 +273,7 @@ class SmtpChannelTest {
   void invalidAddressIsRejected(String address) {
     var channel = channel(25, Security.NONE, null, null, List.of(address));
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining("invalid email address");
   }
 

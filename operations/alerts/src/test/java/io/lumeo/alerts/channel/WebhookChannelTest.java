@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.AlertFixtures;
-import io.lumeo.alerts.AlertMessage;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.RecordingHttpServer;
 import java.io.IOException;
@@ -165,13 +165,13 @@ class WebhookChannelTest {
       return;
     }
     assertThatThrownBy(() -> channel.deliver(AlertFixtures.firing("snap"), AlertFixtures.CONTEXT))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining(reason)
         .hasMessageContaining("127.0.0.1:" + receiver.port())
         .hasMessageNotContaining("secret-part")
         .hasMessageNotContaining("sesame")
         .satisfies(failure ->
-            assertThat(((DeliveryException) failure).isPermanent()).isEqualTo(permanent));
+            assertThat(((NotificationDeliveryException) failure).isPermanent()).isEqualTo(permanent));
     assertThat(receiver.requests).hasSize(1);
   }
 
@@ -181,7 +181,7 @@ class WebhookChannelTest {
         AlertFixtures.message(
             AlertFixtures.notice(AlertNotification.Kind.STILL_FIRING, HOSTILE),
             AlertFixtures.notice(AlertNotification.Kind.RESOLVED, "b"));
-    var kept = AlertFixtures.stored(message, AlertMessage.class);
+    var kept = AlertFixtures.stored(message, AlertNotificationBatch.class);
     assertThat(kept.subject()).isEqualTo(message.subject());
     assertThat(kept.text()).isEqualTo(message.text());
     assertThat(kept.notices().stream().map(notice -> notice.alert().fingerprint()))

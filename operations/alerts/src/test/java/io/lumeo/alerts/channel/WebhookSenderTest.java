@@ -66,22 +66,22 @@ class WebhookSenderTest {
     "2606:4700::1111, true"
   })
   void onlyThePublicInternetIsPublic(String address, boolean allowed) throws IOException {
-    assertThat(AddressFilter.PUBLIC_ONLY.allows(InetAddress.getByName(address))).isEqualTo(allowed);
+    assertThat(SsrfAddressFilter.PUBLIC_ONLY.allows(InetAddress.getByName(address))).isEqualTo(allowed);
   }
 
   @Test
   void anywhereIsNotEverywhere() throws IOException {
-    assertThat(AddressFilter.ANY.allows(InetAddress.getLoopbackAddress())).isTrue();
-    assertThat(AddressFilter.ANY.allows(InetAddress.getByName("0.0.0.0"))).isFalse();
-    assertThat(AddressFilter.ANY.allows(InetAddress.getByName("224.0.0.1"))).isFalse();
+    assertThat(SsrfAddressFilter.ANY.allows(InetAddress.getLoopbackAddress())).isTrue();
+    assertThat(SsrfAddressFilter.ANY.allows(InetAddress.getByName("0.0.0.0"))).isFalse();
+    assertThat(SsrfAddressFilter.ANY.allows(InetAddress.getByName("224.0.0.1"))).isFalse();
   }
 
   @Test
   void aPrivateAddressIsRefusedBeforeAnythingIsSent() throws IOException {
     try (var receiver = RecordingHttpServer.open()) {
-      var sender = WebhookSender.withTimeout(SOON, AddressFilter.PUBLIC_ONLY);
+      var sender = WebhookSender.withTimeout(SOON, SsrfAddressFilter.PUBLIC_ONLY);
       assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
-          .isInstanceOf(DeliveryException.class)
+          .isInstanceOf(NotificationDeliveryException.class)
           .hasMessageContaining(
               "resolves to the private or local address 127.0.0.1; if this is intended,"
                   + " allow private");
@@ -112,10 +112,10 @@ class WebhookSenderTest {
       })
   void noSpellingLeadsToThisMachine(String host) throws IOException {
     try (var receiver = RecordingHttpServer.open()) {
-      var sender = WebhookSender.withTimeout(SOON, AddressFilter.PUBLIC_ONLY);
+      var sender = WebhookSender.withTimeout(SOON, SsrfAddressFilter.PUBLIC_ONLY);
       var address = URI.create("http://%s:%d/x".formatted(host, receiver.port()));
       assertThatThrownBy(() -> sender.post(address, Map.of(), BODY))
-          .isInstanceOf(DeliveryException.class);
+          .isInstanceOf(NotificationDeliveryException.class);
       assertThat(receiver.requests).isEmpty();
     }
   }
@@ -127,7 +127,7 @@ class WebhookSenderTest {
       var asked = new AtomicInteger();
       var sender =
           new WebhookSender(
-              AddressFilter.ANY,
+              SsrfAddressFilter.ANY,
               SOON,
               null,
               host -> {
@@ -150,7 +150,7 @@ class WebhookSenderTest {
   void addressesThatAreNotAllowedAreSkipped() throws Exception {
     var sender =
         new WebhookSender(
-            AddressFilter.PUBLIC_ONLY,
+            SsrfAddressFilter.PUBLIC_ONLY,
             SOON,
             null,
             host ->
@@ -171,9 +171,9 @@ class WebhookSenderTest {
         "https://u:p@h/"
       })
   void invalidWebhookUrlIsRejected(String address) {
-    var sender = WebhookSender.withTimeout(SOON, AddressFilter.ANY);
+    var sender = WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY);
     assertThatThrownBy(() -> sender.post(URI.create(address), Map.of(), BODY))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining("must be http://HOST/");
   }
 
@@ -181,7 +181,7 @@ class WebhookSenderTest {
   void aNameThatIsNotFoundIsTriedAgain() {
     var sender =
         new WebhookSender(
-            AddressFilter.ANY,
+            SsrfAddressFilter.ANY,
             SOON,
             null,
             host -> {
@@ -189,7 +189,7 @@ class WebhookSenderTest {
             });
     assertThatThrownBy(() -> sender.post(URI.create("http://nowhere.example/"), Map.of(), BODY))
         .hasMessageContaining("cannot resolve host nowhere.example")
-        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
+        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test
@@ -202,12 +202,12 @@ class WebhookSenderTest {
             }
           });
       Thread.ofVirtual().start(hungUp);
-      var sender = WebhookSender.withTimeout(Duration.ofMillis(300), AddressFilter.ANY);
+      var sender = WebhookSender.withTimeout(Duration.ofMillis(300), SsrfAddressFilter.ANY);
 
       // On a busy machine the deadline may pass before there is a connection.
       for (int i = 0; i < 100 && !hungUp.isDone(); i++) {
         assertThatThrownBy(() -> sender.post(at(silent), Map.of(), BODY))
-            .isInstanceOf(DeliveryException.class)
+            .isInstanceOf(NotificationDeliveryException.class)
             .hasMessageContaining("did not respond within 300 ms");
       }
       assertThat(hungUp).as("the sender has hung up").isDone();
@@ -222,7 +222,7 @@ class WebhookSenderTest {
     try (var receiver = RecordingHttpServer.open()) {
       var sender =
           new WebhookSender(
-              AddressFilter.ANY,
+              SsrfAddressFilter.ANY,
               Duration.ofMillis(100),
               null,
               host -> {
@@ -260,14 +260,14 @@ class WebhookSenderTest {
   @ValueSource(strings = {"", "garbage", "garbage\n", "HTTP/1.1 abc no\r\n", "SSH-2.0-x\r\n"})
   void anAnswerThatIsNotHttpIsAFailure(String answer) throws Exception {
     assertThatThrownBy(() -> postAnswered(answer))
-        .isInstanceOf(DeliveryException.class)
+        .isInstanceOf(NotificationDeliveryException.class)
         .hasMessageContaining("the response is not HTTP");
   }
 
   @Test
   void anAnswerWithoutAnEndIsAFailure() {
     assertThatThrownBy(() -> postAnswered("x".repeat(100_000)))
-        .isInstanceOf(DeliveryException.class);
+        .isInstanceOf(NotificationDeliveryException.class);
   }
 
   private static void postAnswered(String answer) throws Exception {
@@ -284,7 +284,7 @@ class WebhookSenderTest {
                 }
               });
       try {
-        WebhookSender.withTimeout(SOON, AddressFilter.ANY).post(at(server), Map.of(), BODY);
+        WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY).post(at(server), Map.of(), BODY);
       } finally {
         thread.join();
       }
@@ -305,15 +305,15 @@ class WebhookSenderTest {
       address = at(closed);
     }
     assertThatThrownBy(
-            () -> WebhookSender.withTimeout(SOON, AddressFilter.ANY).post(address, Map.of(), BODY))
+            () -> WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY).post(address, Map.of(), BODY))
         .hasMessageContaining("refused")
-        .satisfies(failure -> assertThat(((DeliveryException) failure).isPermanent()).isFalse());
+        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test
   void aHeaderCannotBecomeTwo() {
     assertThatThrownBy(() ->
-            WebhookSender.withTimeout(SOON, AddressFilter.ANY)
+            WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY)
                 .post(URI.create("http://127.0.0.1:1/"), Map.of("A", "b\r\nC: d"), BODY))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("the value of header A is not one line");
@@ -340,7 +340,7 @@ class WebhookSenderTest {
                 }
               });
       var loopback = new InetAddress[] {InetAddress.getLoopbackAddress()};
-      var sender = new WebhookSender(AddressFilter.ANY, SOON, context, host -> loopback);
+      var sender = new WebhookSender(SsrfAddressFilter.ANY, SOON, context, host -> loopback);
       var port = server.getLocalPort();
       sender.post(URI.create("https://hook.example:" + port), Map.of(), BODY);
       assertThatThrownBy(

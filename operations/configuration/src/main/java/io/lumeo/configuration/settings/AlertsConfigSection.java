@@ -13,7 +13,7 @@ import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.configuration.syntax.YamlNode;
@@ -47,25 +47,25 @@ public final class AlertsConfigSection {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{[a-z_]+}(/\\{[a-z_]+})?");
 
   private static final ConfigScalarType<String> CHANNEL =
-      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL);
+      ConfigScalarTypes.reference(ConfigParseContext.Namespace.CHANNEL);
 
   private static final ConfigSection<Silence> SILENCE =
       ConfigSection.of(
               Silence.class, "silence", "A period during which matching alerts are not sent")
-          .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
-          .withDefault("object", ConfigTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("object", ConfigScalarTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
           .withDefault(
               "rule",
-              ConfigTypes.GLOB.withValidator(AlertsConfigSection::checkRule),
+              ConfigScalarTypes.GLOB.withValidator(AlertsConfigSection::checkRule),
               "'*'",
               "rule name or pattern")
-          .optional("from", ConfigTypes.TIMESTAMP, "the start time (default: immediately)")
+          .optional("from", ConfigScalarTypes.TIMESTAMP, "the start time (default: immediately)")
           .required(
               "until",
-              ConfigTypes.TIMESTAMP,
+              ConfigScalarTypes.TIMESTAMP,
               "the end time; required, so that a silence cannot be forgotten")
-          .required("author", ConfigTypes.TEXT, "the author of the silence")
-          .required("reason", ConfigTypes.TEXT, "the reason for the silence")
+          .required("author", ConfigScalarTypes.TEXT, "the author of the silence")
+          .required("reason", ConfigScalarTypes.TEXT, "the reason for the silence")
           .computed("id", _ -> "configuration")
           .computed("matchers", AlertsConfigSection::matchers)
           .computed("from", values -> values.find("from", Instant.class).orElse(Instant.EPOCH))
@@ -77,7 +77,7 @@ public final class AlertsConfigSection {
           .list("channels", CHANNEL, "the names of the channels that receive alerts")
           .withDefault(
               "repeat",
-              ConfigTypes.duration("1m", "365d"),
+              ConfigScalarTypes.duration("1m", "365d"),
               "4h",
               "the interval at which a firing alert is sent again")
           .section("rules", rules(), "{}", "overrides of the default alert rules")
@@ -149,14 +149,14 @@ public final class AlertsConfigSection {
       String name, String description, Optional<AlertRule> graded) {
     var section =
         new ConfigSection<ConfigValues>(name, description, values -> values)
-            .withDefault("enabled", ConfigTypes.BOOLEAN, "true", "whether the rule is evaluated");
+            .withDefault("enabled", ConfigScalarTypes.BOOLEAN, "true", "whether the rule is evaluated");
     graded.ifPresent(rule -> {
       levels(rule).forEach((severity, level) -> addLevel(section, rule, severity.label(), level));
       section.withCheck(values -> checkLevels(rule, values));
     });
     return section
         .optional(
-            "for", ConfigTypes.DURATION, "how long the condition must last before the alert fires")
+            "for", ConfigScalarTypes.DURATION, "how long the condition must last before the alert fires")
         .withDefault(
             "channels",
             ConfigListType.of(CHANNEL),
@@ -184,7 +184,7 @@ public final class AlertsConfigSection {
                   ? "the remaining percentage that triggers severity "
                   : "the usage that triggers severity ")
               + key;
-      var share = ConfigTypes.percentage(1, 100).map(percent -> percent / 100.0);
+      var share = ConfigScalarTypes.percentage(1, 100).map(percent -> percent / 100.0);
       section.withDefault(key, share, text(rule, defaultLevel), description);
     } else {
       var description =
@@ -192,7 +192,7 @@ public final class AlertsConfigSection {
                   ? "the remaining time that triggers severity "
                   : "the duration that triggers severity ")
               + key;
-      var seconds = ConfigTypes.DURATION.map(time -> time.toMillis() / 1000.0);
+      var seconds = ConfigScalarTypes.DURATION.map(time -> time.toMillis() / 1000.0);
       section.withDefault(key, seconds, text(rule, defaultLevel), description);
     }
   }

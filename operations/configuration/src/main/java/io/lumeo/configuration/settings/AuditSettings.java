@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -11,19 +11,19 @@ public record AuditSettings(
     Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {
   public static final ConfigSection<AuditSettings> SECTION =
       ConfigSection.of(AuditSettings.class, "audit", "Audit log settings")
-          .withDefault("file", ConfigTypes.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
+          .withDefault("file", ConfigScalarTypes.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
           .optional(
               "anchor",
-              ConfigTypes.PATH,
+              ConfigScalarTypes.PATH,
               "a second file that receives the latest record's hash, ideally on other storage")
           .withDefault(
               "rotateAt",
-              ConfigTypes.SIZE.where(bytes -> bytes >= 1 << 20, "must be at least 1MiB"),
+              ConfigScalarTypes.SIZE.where(bytes -> bytes >= 1 << 20, "must be at least 1MiB"),
               "64MiB",
               "the size at which the log is rotated")
           .withDefault(
               "indexed",
-              ConfigTypes.duration("1d", "3650d"),
+              ConfigScalarTypes.duration("1d", "3650d"),
               "400d",
               "how long records stay indexed; older records are searched in the files");
 }

@@ -3,7 +3,7 @@ package io.lumeo.configuration.settings;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.GrowthRule.Mode;
 import io.lumeo.policies.SizeOrPercent;
@@ -31,7 +31,7 @@ public record GrowthSettings(
     List<String> spareDevices,
     Optional<MetadataGrowth> metadata) {
   private static final ConfigScalarType<SizeOrPercent> STEP =
-      ConfigTypes.AMOUNT.where(step -> step.toBytes(100) > 0, "must be greater than 0");
+      ConfigScalarTypes.AMOUNT.where(step -> step.toBytes(100) > 0, "must be greater than 0");
 
   private static final ConfigSection<MetadataGrowth> METADATA =
       ConfigSection.of(
@@ -40,78 +40,78 @@ public record GrowthSettings(
               "Auto-extend settings for pool metadata and its spare volume")
           .withDefault(
               "threshold",
-              ConfigTypes.percentage(1, 99),
+              ConfigScalarTypes.percentage(1, 99),
               "70%",
               "the usage that triggers an extension")
           .withDefault("step", STEP, "25%", "the increment")
-          .optional("maximum", ConfigTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
+          .optional("maximum", ConfigScalarTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
           .withCheck(GrowthSettings::checkMaximum);
 
   public static final ConfigSection<GrowthSettings> SECTION =
       ConfigSection.of(GrowthSettings.class, "growth", "An auto-extend rule")
           .required(
               "name",
-              ConfigTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigTypes.NAME),
+              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigScalarTypes.NAME),
               "the rule name, used in messages")
-          .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
           .optional(
               "pool",
-              ConfigTypes.PATH_GLOB,
+              ConfigScalarTypes.PATH_GLOB,
               "the pools to extend: vg0/thin, thin (in any volume group), or a Lumeo pool's name")
           .optional(
               "volume",
-              ConfigTypes.PATH_GLOB,
+              ConfigScalarTypes.PATH_GLOB,
               "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store", ConfigTypes.PATH_GLOB, "the classic snapshots to extend: vg0/home-snap*")
+              "store", ConfigScalarTypes.PATH_GLOB, "the classic snapshots to extend: vg0/home-snap*")
           .withDefault(
               "fileSystem",
-              ConfigTypes.oneOf(FileSystemAction.class),
+              ConfigScalarTypes.oneOf(FileSystemAction.class),
               "grow",
               "whether to grow the file system with the volume")
           .optional(
               "mountPoint",
-              ConfigTypes.PATH,
+              ConfigScalarTypes.PATH,
               "apply the rule only if the file system is mounted here")
           .withDefault(
               "mode",
-              ConfigTypes.oneOf(Mode.class),
+              ConfigScalarTypes.oneOf(Mode.class),
               "managed",
               "who performs the extension: Lumeo (managed) or LVM (delegate); both use"
                   + " this threshold and step")
           .optional(
               "threshold",
-              ConfigTypes.percentage(1, 99),
+              ConfigScalarTypes.percentage(1, 99),
               "the usage that triggers an extension (default: 80%; 70% for snapshot stores)")
           .withDefault(
               "step", STEP, "20%", "the increment, as a size or a percentage of the current size")
-          .optional("maximum", ConfigTypes.SIZE, "the maximum size")
+          .optional("maximum", ConfigScalarTypes.SIZE, "the maximum size")
           .withDefault(
               "coolDown",
-              ConfigTypes.DURATION,
+              ConfigScalarTypes.DURATION,
               "10m",
               "the minimum time between extensions, unless space would run out first")
           .withDefault(
               "reserve",
-              ConfigTypes.AMOUNT,
+              ConfigScalarTypes.AMOUNT,
               "5%",
               "the space to always leave free in the volume group")
           .withDefault(
               "leadTime",
-              ConfigTypes.DURATION,
+              ConfigScalarTypes.DURATION,
               "1h",
               "extend before the threshold is reached if space is forecast to run out"
                   + " within this time")
           .list(
               "spareDevices",
-              ConfigTypes.PATH.map(Path::toString),
+              ConfigScalarTypes.PATH.map(Path::toString),
               "devices that may be added to the volume group when it is out of space")
           .optional(
               "metadata", METADATA, "auto-extend settings for pool metadata and its spare volume")
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)
-          .withCheck(GrowthRuleScope::check)
+          .withCheck(AutoExtendRuleScope::check)
           .withCheck(GrowthSettings::checkTarget)
           .withCheck(GrowthSettings::checkDelegated)
           .withCheck(GrowthSettings::checkMaximum);

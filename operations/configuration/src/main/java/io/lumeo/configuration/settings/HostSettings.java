@@ -2,12 +2,12 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigType;
-import io.lumeo.configuration.syntax.ConfigTypes;
-import io.lumeo.configuration.syntax.TaggedUnionType;
+import io.lumeo.configuration.syntax.ConfigValueType;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigTaggedUnionType;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.health.HostShell;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import java.util.TreeMap;
 
 /// The settings of a managed storage system.
 public record HostSettings(String name, Location location) {
-  public static final ConfigType<HostSettings> SHAPE = kinds();
+  public static final ConfigValueType<HostSettings> SHAPE = kinds();
 
   /// Returns the plug-in systems that [this host is configured
   /// for][StorageDriver#isConfiguredLocally].
@@ -42,8 +42,8 @@ public record HostSettings(String name, Location location) {
   }
 
   /// Returns the command target: the system's directory if it has one, otherwise these options.
-  public RemedyTarget commandTarget(List<String> options) {
-    return new RemedyTarget(
+  public RemedyCommandTarget commandTarget(List<String> options) {
+    return new RemedyCommandTarget(
         location
             .selectingDirectory()
             .map(directory -> List.of("--dir", directory.toString()))
@@ -54,7 +54,7 @@ public record HostSettings(String name, Location location) {
   /// Returns the command target that selects the system by name.
   ///
   /// @param configurationOptions the options that select its configuration
-  public RemedyTarget namedTarget(List<String> configurationOptions) {
+  public RemedyCommandTarget namedTarget(List<String> configurationOptions) {
     var options = new ArrayList<>(List.of("--host", name));
     options.addAll(configurationOptions);
     return commandTarget(options);
@@ -212,18 +212,18 @@ public record HostSettings(String name, Location location) {
     return keys;
   }
 
-  private static TaggedUnionType<HostSettings> kinds() {
+  private static ConfigTaggedUnionType<HostSettings> kinds() {
     var sections = new LinkedHashMap<String, ConfigSection<? extends HostSettings>>();
     sections.put(
         "lvm",
         section("lvm", "The volume groups of a machine")
             .optional(
-                "ssh", ConfigTypes.SSH_DESTINATION, "the SSH destination; omit it for this machine")
+                "ssh", ConfigScalarTypes.SSH_DESTINATION, "the SSH destination; omit it for this machine")
             .withDefault(
-                "deadline", ConfigTypes.duration("1s", "1d"), "2m", "the timeout of each command")
+                "deadline", ConfigScalarTypes.duration("1s", "1d"), "2m", "the timeout of each command")
             .withDefault(
                 "sudo",
-                ConfigTypes.BOOLEAN,
+                ConfigScalarTypes.BOOLEAN,
                 "false",
                 "whether to run commands through 'sudo -n'; the sudo rule must allow env")
             .computed("destination", values -> values.get("ssh", String.class))
@@ -236,7 +236,7 @@ public record HostSettings(String name, Location location) {
     sections.put(
         "pool",
         section("pool", "A Lumeo pool")
-            .required("directory", ConfigTypes.PATH, "the directory of the pool's files")
+            .required("directory", ConfigScalarTypes.PATH, "the directory of the pool's files")
             .computed("location", values -> values.bind(LumeoPool.class)));
     var drivers = new ArrayList<StorageDriver>();
     ServiceLoader.load(StorageDriver.class).forEach(drivers::add);
@@ -247,22 +247,22 @@ public record HostSettings(String name, Location location) {
             "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
       }
     }
-    return new TaggedUnionType<>(sections);
+    return new ConfigTaggedUnionType<>(sections);
   }
 
   private static ConfigSection<HostSettings> section(String kind, String description) {
     return ConfigSection.of(HostSettings.class, kind + "Host", description)
         .required(
             "name",
-            ConfigTypes.declaration(ConfigParseContext.Namespace.HOST, ConfigTypes.NAME),
+            ConfigScalarTypes.declaration(ConfigParseContext.Namespace.HOST, ConfigScalarTypes.NAME),
             "the host name, used by other sections")
-        .required("kind", ConfigTypes.kind(kind), "the storage system type");
+        .required("kind", ConfigScalarTypes.kind(kind), "the storage system type");
   }
 
   private static ConfigSection<HostSettings> section(StorageDriver driver) {
     var section = section(driver.kind(), "A system of kind " + driver.kind());
     var options = new TreeMap<>(driver.options());
-    options.forEach((key, description) -> section.optional(key, ConfigTypes.TEXT, description));
+    options.forEach((key, description) -> section.optional(key, ConfigScalarTypes.TEXT, description));
     return section.computed(
         "location",
         values -> {

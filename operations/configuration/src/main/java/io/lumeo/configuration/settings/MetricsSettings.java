@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 
 /// The settings of the Prometheus endpoint, which listens on loopback only.
 public record MetricsSettings(int port) {
@@ -9,7 +9,7 @@ public record MetricsSettings(int port) {
       ConfigSection.of(MetricsSettings.class, "metrics", "The Prometheus metrics endpoint")
           .withDefault(
               "port",
-              ConfigTypes.integer(0, 65_535),
+              ConfigScalarTypes.integer(0, 65_535),
               "9846",
               "the port on the loopback address; 0 disables the endpoint");
 }

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,13 +18,13 @@ public record MigrationSettings(
   static final ConfigSection<MigrationSettings> SECTION =
       ConfigSection.of(
               MigrationSettings.class, "migration", "The migration of a volume to another pool")
-          .required("volume", ConfigTypes.TEXT, "the uuid of the volume to migrate")
-          .required("name", ConfigTypes.TEXT, "the volume's name at the destination")
+          .required("volume", ConfigScalarTypes.TEXT, "the uuid of the volume to migrate")
+          .required("name", ConfigScalarTypes.TEXT, "the volume's name at the destination")
           .optional(
               "host",
               HostSettings.SHAPE,
               "the destination, if it is not listed under hosts; used only by the migration")
-          .optional("address", ConfigTypes.TEXT, "the destination as given on the command line");
+          .optional("address", ConfigScalarTypes.TEXT, "the destination as given on the command line");
 
   /// Returns the YAML keys and values.
   public Map<String, Object> keys() {

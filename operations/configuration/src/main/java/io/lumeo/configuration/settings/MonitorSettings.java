@@ -4,7 +4,7 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.time.Duration;
 import java.util.List;
@@ -17,9 +17,9 @@ public record MonitorSettings(
     int iopsDropPercent,
     Duration latency,
     List<VolumeThresholds> limits) {
-  private static final ConfigScalarType<Duration> INTERVAL = ConfigTypes.duration("1s", "1h");
-  private static final ConfigScalarType<Duration> LATENCY = ConfigTypes.duration("1ms", "1m");
-  private static final ConfigScalarType<Integer> DROP = ConfigTypes.percentage(1, 99);
+  private static final ConfigScalarType<Duration> INTERVAL = ConfigScalarTypes.duration("1s", "1h");
+  private static final ConfigScalarType<Duration> LATENCY = ConfigScalarTypes.duration("1ms", "1m");
+  private static final ConfigScalarType<Integer> DROP = ConfigScalarTypes.percentage(1, 99);
 
   private static final ConfigSection<VolumeThresholds> LIMITS =
       ConfigSection.of(

@@ -3,7 +3,7 @@ package io.lumeo.configuration.settings;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.URI;
 import java.nio.file.Path;
@@ -30,13 +30,13 @@ public record OidcSettings(
               "Maps the provider's groups to roles; users in none of these groups cannot log in")
           .withDefault(
               "claim",
-              ConfigTypes.TEXT,
+              ConfigScalarTypes.TEXT,
               "groups",
               "the claim that lists a user's groups; use dots for nested claims, as in"
                   + " realm_access.roles")
-          .list("administrator", ConfigTypes.TEXT, "the groups with the administrator role")
-          .list("operator", ConfigTypes.TEXT, "the groups with the operator role")
-          .list("viewer", ConfigTypes.TEXT, "the groups with the viewer role")
+          .list("administrator", ConfigScalarTypes.TEXT, "the groups with the administrator role")
+          .list("operator", ConfigScalarTypes.TEXT, "the groups with the operator role")
+          .list("viewer", ConfigScalarTypes.TEXT, "the groups with the viewer role")
           .withCheck(OidcSettings::checkRoles);
 
   static final ConfigSection<OidcSettings> SECTION =
@@ -44,22 +44,22 @@ public record OidcSettings(
               OidcSettings.class,
               "oidc",
               "An OpenID Connect provider, in addition to password login")
-          .required("name", ConfigTypes.TEXT, "the display name, as in 'Sign in with …'")
+          .required("name", ConfigScalarTypes.TEXT, "the display name, as in 'Sign in with …'")
           .required(
-              "issuer", ConfigTypes.URL, "the issuer URL, exactly as in the discovery document")
-          .required("client", ConfigTypes.TEXT, "the client id")
+              "issuer", ConfigScalarTypes.URL, "the issuer URL, exactly as in the discovery document")
+          .required("client", ConfigScalarTypes.TEXT, "the client id")
           .secret(
               "secret",
-              ConfigTypes.SECRET,
+              ConfigScalarTypes.SECRET,
               "the client secret",
               "a file containing the client secret")
           .optional(
               "caCertificate",
-              ConfigTypes.PATH,
+              ConfigScalarTypes.PATH,
               "the CA certificate in PEM format, if the provider uses a private CA")
           .withDefault(
               "scopes",
-              ConfigListType.of(ConfigTypes.ARGUMENT),
+              ConfigListType.of(ConfigScalarTypes.ARGUMENT),
               List.of("profile", "email"),
               "[profile, email]",
               "the scopes to request in addition to openid; some providers need 'groups'")

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 
 /// The over-provisioning limits of thin pools.
 public record OverProvisioningSettings(int provisionedPercent, int freePercent, Action action) {
@@ -12,19 +12,19 @@ public record OverProvisioningSettings(int provisionedPercent, int freePercent, 
               "Over-provisioning limits of thin pools")
           .withDefault(
               "provisioned",
-              ConfigTypes.percentage(100, 9999),
+              ConfigScalarTypes.percentage(100, 9999),
               "200%",
               "the maximum total size of a pool's volumes, as a percentage of the pool's"
                   + " largest possible size; snapshots are not counted")
           .withDefault(
               "free",
-              ConfigTypes.percentage(0, 100),
+              ConfigScalarTypes.percentage(0, 100),
               "20%",
               "the minimum free space of a pool; raised automatically to cover one day of"
                   + " forecast growth")
           .withDefault(
               "action",
-              ConfigTypes.oneOf(Action.class),
+              ConfigScalarTypes.oneOf(Action.class),
               "warn",
               "the action when a new thin volume or snapshot would violate a limit");
 

@@ -4,7 +4,7 @@ import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
@@ -32,8 +32,8 @@ public record PolicySettings(
     OverProvisioningSettings overProvisioning,
     List<CommandHook> before,
     List<CommandHook> after,
-    Optional<VerificationSettings> verification,
-    List<CopySettings> copies,
+    Optional<SnapshotVerificationSettings> verification,
+    List<SnapshotCopySettings> copies,
     Optional<MigrationSettings> migration,
     Optional<SecretSource> ping) {
   private static final ConfigSection<MinFreeSpaceRule> MINIMUM_FREE =
@@ -43,11 +43,11 @@ public record PolicySettings(
               "The free space that a pool needs before a snapshot is created")
           .required(
               "amount",
-              ConfigTypes.AMOUNT,
+              ConfigScalarTypes.AMOUNT,
               "the required free space, as a size or a percentage of the pool")
           .withDefault(
               "action",
-              ConfigTypes.oneOf(MinFreeSpaceRule.Action.class),
+              ConfigScalarTypes.oneOf(MinFreeSpaceRule.Action.class),
               "refuse",
               "the action when there is less free space")
           .computed("free", values -> values.get("amount", SizeOrPercent.class));
@@ -56,10 +56,10 @@ public record PolicySettings(
       ConfigSection.of(PolicySettings.class, "policy", "A snapshot policy")
           .required(
               "id",
-              ConfigTypes.declaration(ConfigParseContext.Namespace.POLICY, ConfigTypes.ID),
+              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.POLICY, ConfigScalarTypes.ID),
               "the permanent id that marks the policy's snapshots; never change it")
-          .withDefault("title", ConfigTypes.TEXT, "", "''", "the display name")
-          .withDefault("enabled", ConfigTypes.BOOLEAN, "true", "whether the policy runs")
+          .withDefault("title", ConfigScalarTypes.TEXT, "", "''", "the display name")
+          .withDefault("enabled", ConfigScalarTypes.BOOLEAN, "true", "whether the policy runs")
           .required(
               "volumes",
               ConfigListType.atLeastOne(VolumeSelector.SECTION),
@@ -67,7 +67,7 @@ public record PolicySettings(
           .list("except", VolumeSelector.SECTION, "selectors of volumes to exclude")
           .withDefault(
               "together",
-              ConfigTypes.BOOLEAN,
+              ConfigScalarTypes.BOOLEAN,
               "false",
               "whether to snapshot the volumes as one group: all or none")
           .inline("timetable", ScheduleSettings.SECTION)
@@ -88,28 +88,28 @@ public record PolicySettings(
           .list("after", CommandHook.SECTION, "commands to run after the snapshot, even on failure")
           .optional(
               "verification",
-              VerificationSettings.SECTION,
+              SnapshotVerificationSettings.SECTION,
               "scheduled checks that snapshots are readable")
-          .list("copies", CopySettings.SECTION, "replication and backup destinations")
+          .list("copies", SnapshotCopySettings.SECTION, "replication and backup destinations")
           .optional(
               "migration",
               MigrationSettings.SECTION,
               "marks the policy as a migration; written when a migration starts")
           .secret(
               "ping",
-              ConfigTypes.SECRET_URL,
+              ConfigScalarTypes.SECRET_URL,
               "a URL that is pinged on each run, so that an external monitor can detect"
                   + " missed runs",
               "a file containing the ping URL")
           .computed("overProvisioning", _ -> OverProvisioningSettings.defaults())
           .computed("retention", PolicySettings::retentionOf)
-          .computed("copies", CopySettings::of)
-          .withCheck(CopySettings::check)
+          .computed("copies", SnapshotCopySettings::of)
+          .withCheck(SnapshotCopySettings::check)
           .withCheck(MigrationSettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its
   /// own retention and verification.
-  public PolicySettings of(CopySettings destination) {
+  public PolicySettings of(SnapshotCopySettings destination) {
     return new PolicySettings(
         destination.id(),
         "", // the id names the source policy

@@ -4,7 +4,7 @@ import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.YamlNode;
 import java.util.Collections;
@@ -21,26 +21,26 @@ public record ReportSettings(
     List<Glob> hosts,
     List<String> channels) {
   private static final ConfigScalarType<String> CHANNEL =
-      ConfigTypes.reference(ConfigParseContext.Namespace.CHANNEL)
+      ConfigScalarTypes.reference(ConfigParseContext.Namespace.CHANNEL)
           .withValidator(ReportSettings::checkChannel);
 
   public static final ConfigSection<ReportSettings> SECTION =
       ConfigSection.of(ReportSettings.class, "report", "A scheduled report")
           .required(
               "name",
-              ConfigTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigTypes.ID),
+              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigScalarTypes.ID),
               "the report name, used in file names")
           .inline("timetable", ScheduleSettings.SECTION)
-          .withDefault("format", ConfigTypes.oneOf(Format.class), "html", "the output format")
+          .withDefault("format", ConfigScalarTypes.oneOf(Format.class), "html", "the output format")
           .withDefault(
               "content",
-              ConfigListType.atLeastOne(ConfigTypes.oneOf(Content.class)),
+              ConfigListType.atLeastOne(ConfigScalarTypes.oneOf(Content.class)),
               List.of(Content.values()),
               "everything",
               "the sections to include")
           .withDefault(
               "hosts",
-              ConfigListType.atLeastOne(ConfigTypes.HOSTS),
+              ConfigListType.atLeastOne(ConfigScalarTypes.HOSTS),
               List.of(Glob.ANY),
               "['*']",
               "host names or patterns")

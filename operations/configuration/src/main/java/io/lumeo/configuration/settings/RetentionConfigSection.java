@@ -2,9 +2,9 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
-import io.lumeo.policies.RetentionPeriod;
+import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /// The definition of the `retention:` configuration section, which yields a [RetentionPolicy].
 public final class RetentionConfigSection {
   private static final ConfigScalarType<Integer> COUNT =
-      ConfigTypes.integer(0, RetentionPolicy.MAX_KEPT);
+      ConfigScalarTypes.integer(0, RetentionPolicy.MAX_KEPT);
   private static final String PERIODS =
       "keep one snapshot for each of the last N %s that have snapshots";
   private static final List<String> RULES =
@@ -37,26 +37,26 @@ public final class RetentionConfigSection {
           .withDefault("last", COUNT, "0", "keep the latest N snapshots, regardless of age")
           .optional(
               "within",
-              ConfigTypes.DURATION.where(Duration::isPositive, "must be greater than 0"),
+              ConfigScalarTypes.DURATION.where(Duration::isPositive, "must be greater than 0"),
               "keep all snapshots younger than this")
           .withDefault(
               "minKeep",
-              ConfigTypes.integer(1, RetentionPolicy.MAX_KEPT),
+              ConfigScalarTypes.integer(1, RetentionPolicy.MAX_KEPT),
               "2",
               "the minimum number of snapshots to keep, regardless of age")
           .withDefault(
               "limit",
-              ConfigTypes.integer(1, RetentionPolicy.MAX_KEPT),
+              ConfigScalarTypes.integer(1, RetentionPolicy.MAX_KEPT),
               "1000",
               "stop creating snapshots when a volume has this many")
           .withDefault(
               "clockLimit",
-              ConfigTypes.duration("1m", "365d"),
+              ConfigScalarTypes.duration("1m", "365d"),
               "6h",
               "suspend deletion after a clock jump larger than this")
           .withDefault(
               "keep",
-              ConfigTypes.oneOf(RetentionPolicy.Pick.class),
+              ConfigScalarTypes.oneOf(RetentionPolicy.Pick.class),
               "newest",
               "which snapshot of an hour, day, week … is kept")
           .withCheck(RetentionConfigSection::check);
@@ -68,8 +68,8 @@ public final class RetentionConfigSection {
 
   /// Creates the policy from the section's validated values.
   public static RetentionPolicy of(ConfigValues values, String id, ZoneId zone) {
-    var buckets = new EnumMap<RetentionPeriod, Integer>(RetentionPeriod.class);
-    for (var bucket : RetentionPeriod.values()) {
+    var buckets = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
+    for (var bucket : RetentionCalendarPeriod.values()) {
       buckets.put(bucket, values.get(bucket.configKey(), Integer.class));
     }
     buckets.values().removeIf(count -> count == 0);

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.JobSchedule;
 import java.time.Duration;
@@ -17,17 +17,17 @@ public record ScheduleSettings(
   static final ConfigSection<ScheduleSettings> SECTION =
       ConfigSection.of(ScheduleSettings.class, "timetable", "A schedule")
           .required(
-              "schedule", ConfigTypes.SCHEDULE, "a cron expression: minute hour day month weekday")
+              "schedule", ConfigScalarTypes.SCHEDULE, "a cron expression: minute hour day month weekday")
           .withDefault(
-              "zone", ConfigTypes.ZONE, ZoneId.of("UTC"), "UTC", "the time zone of the schedule")
+              "zone", ConfigScalarTypes.ZONE, ZoneId.of("UTC"), "UTC", "the time zone of the schedule")
           .withDefault(
               "jitter",
-              ConfigTypes.duration("0s", "1d"),
+              ConfigScalarTypes.duration("0s", "1d"),
               "0s",
               "the maximum delay added to each run, to spread the load")
           .optional(
               "catchUp",
-              ConfigTypes.DURATION,
+              ConfigScalarTypes.DURATION,
               "how late a missed run may still start (default: one period of the schedule)");
 
   /// Creates the schedule for an owner.

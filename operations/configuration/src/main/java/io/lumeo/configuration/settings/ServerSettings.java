@@ -2,7 +2,7 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigScalarType;
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -42,8 +42,8 @@ public record ServerSettings(
               Tls.class,
               "tls",
               "The server's TLS certificate and key; the files are reloaded when they change")
-          .required("certificate", ConfigTypes.PATH, "the certificate chain in PEM format")
-          .required("key", ConfigTypes.PATH, "the private key in PEM format");
+          .required("certificate", ConfigScalarTypes.PATH, "the certificate chain in PEM format")
+          .required("key", ConfigScalarTypes.PATH, "the private key in PEM format");
 
   private static final ConfigSection<ServedPool> POOL =
       ConfigSection.of(
@@ -52,7 +52,7 @@ public record ServerSettings(
               "A Lumeo pool that the server opens and exports over NBD")
           .required(
               "directory",
-              ConfigTypes.PATH,
+              ConfigScalarTypes.PATH,
               "the pool directory; the pool is created if it does not exist")
           .withDefault(
               "nbd",
@@ -62,7 +62,7 @@ public record ServerSettings(
                   + " unauthenticated TCP access alongside the Unix socket")
           .optional(
               "socket",
-              ConfigTypes.PATH,
+              ConfigScalarTypes.PATH,
               "the Unix socket (default: nbd.sock in the pool directory)")
           .withCheck(ServerSettings::checkNbd);
 
@@ -79,11 +79,11 @@ public record ServerSettings(
                   + " requires 'tls'")
           .list(
               "names",
-              ConfigTypes.HOST_NAME,
+              ConfigScalarTypes.HOST_NAME,
               "host names to accept in addition to the listen address and 'localhost'")
           .list(
               "proxies",
-              ConfigTypes.IP_ADDRESS,
+              ConfigScalarTypes.IP_ADDRESS,
               "reverse proxies that are trusted to report the client address")
           .optional("tls", TLS, "the TLS certificate and key")
           .optional("oidc", OidcSettings.SECTION, "an OpenID Connect provider for login")

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.SizeOrPercent;
 import java.util.List;
@@ -21,26 +21,26 @@ public record SnapshotSettings(
       ConfigSection.of(SnapshotSettings.class, "snapshot", "Snapshot options")
           .withDefault(
               "kind",
-              ConfigTypes.oneOf(Kind.class),
+              ConfigScalarTypes.oneOf(Kind.class),
               "auto",
               "thin, classic, or auto to choose by volume type")
           .optional(
               "store",
-              ConfigTypes.AMOUNT,
+              ConfigScalarTypes.AMOUNT,
               "the size of a classic snapshot's store (default: based on the measured"
                   + " change rate)")
-          .optional("storeMaximum", ConfigTypes.AMOUNT, "the maximum store size")
+          .optional("storeMaximum", ConfigScalarTypes.AMOUNT, "the maximum store size")
           .withDefault(
               "perOrigin",
-              ConfigTypes.integer(1, 64),
+              ConfigScalarTypes.integer(1, 64),
               "2",
               "the maximum number of classic snapshots per volume; each one slows writes")
           .withDefault(
               "active",
-              ConfigTypes.BOOLEAN,
+              ConfigScalarTypes.BOOLEAN,
               "false",
               "whether to activate the snapshot on creation")
-          .withDefault("readOnly", ConfigTypes.BOOLEAN, "true", "whether the snapshot is read-only")
+          .withDefault("readOnly", ConfigScalarTypes.BOOLEAN, "true", "whether the snapshot is read-only")
           .withCheck(SnapshotSettings::checkStore);
 
   /// Which kind of snapshot.

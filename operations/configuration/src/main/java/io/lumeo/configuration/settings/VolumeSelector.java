@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigTypes;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
 import java.util.List;
 import java.util.Set;
 
@@ -10,15 +10,15 @@ public record VolumeSelector(Glob host, Glob pool, Glob name, List<String> tags)
   static final ConfigSection<VolumeSelector> SECTION =
       ConfigSection.of(
               VolumeSelector.class, "selector", "A volume selector; all conditions must match")
-          .withDefault("host", ConfigTypes.HOSTS, "'*'", "host name or pattern")
+          .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
           .withDefault(
               "pool",
-              ConfigTypes.PATH_GLOB,
+              ConfigScalarTypes.PATH_GLOB,
               "'*'",
               "pool name or pattern: a volume group, a thin pool (thin or vg0/thin) or a"
                   + " Lumeo pool")
-          .withDefault("name", ConfigTypes.GLOB, "'*'", "volume name or pattern")
-          .list("tags", ConfigTypes.NAME, "required tags; a volume must have all of them");
+          .withDefault("name", ConfigScalarTypes.GLOB, "'*'", "volume name or pattern")
+          .list("tags", ConfigScalarTypes.NAME, "required tags; a volume must have all of them");
 
   /// Returns whether a volume matches.
   ///

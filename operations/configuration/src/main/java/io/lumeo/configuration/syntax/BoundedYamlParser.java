@@ -44,7 +44,7 @@ public final class BoundedYamlParser {
   }
 
   /// Returns the file's root mapping, or empty if it has none. Errors are added to the given list.
-  public static Optional<YamlNode.Mapping> parse(ConfigFileText source, List<ConfigError> errors) {
+  public static Optional<YamlNode.Mapping> parse(ConfigSourceFile source, List<ConfigError> errors) {
     var root = parseAny(source, errors).orElse(null);
     if (root instanceof YamlNode.Mapping mapping) {
       return Optional.of(mapping);
@@ -59,7 +59,7 @@ public final class BoundedYamlParser {
   }
 
   /// Parses a file of a foreign format, with any root.
-  public static Optional<YamlNode> parseAny(ConfigFileText source, List<ConfigError> errors) {
+  public static Optional<YamlNode> parseAny(ConfigSourceFile source, List<ConfigError> errors) {
     return new BoundedYamlParser(source.file(), errors).value(source.text());
   }
 

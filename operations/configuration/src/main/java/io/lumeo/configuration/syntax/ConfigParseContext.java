@@ -1,6 +1,6 @@
 package io.lumeo.configuration.syntax;
 
-import io.lumeo.configuration.settings.GrowthRuleScope;
+import io.lumeo.configuration.settings.AutoExtendRuleScope;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ public final class ConfigParseContext {
   private final List<Runnable> deferred = new ArrayList<>();
 
   /// The growth rules so far, which a later one must not contradict.
-  public final List<GrowthRuleScope> growth = new ArrayList<>();
+  public final List<AutoExtendRuleScope> growth = new ArrayList<>();
 
   /// The names of the channels that are Alertmanagers, which take no reports.
   public final Set<String> alertmanagers = new HashSet<>();

@@ -25,7 +25,7 @@ public record ConfigScalarType<T>(
     List<Validator<T>> validators,
     boolean confidential,
     boolean hasUnit)
-    implements ConfigType<T> {
+    implements ConfigValueType<T> {
 
   /// The longest quantity: thousands of digits would take minutes, or overflow the stack.
   private static final int MAX_QUANTITY_LENGTH = 100;

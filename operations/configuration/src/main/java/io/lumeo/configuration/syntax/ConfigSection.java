@@ -17,7 +17,7 @@ import java.util.function.Function;
 /// `maximum`. Any other is [#computed].
 ///
 /// A section is built once, in a static initializer, and is then safe for use by several threads.
-public final class ConfigSection<T> implements ConfigType<T> {
+public final class ConfigSection<T> implements ConfigValueType<T> {
   private final String name;
   private final String description;
   private final Function<ConfigValues, T> factory;
@@ -30,7 +30,7 @@ public final class ConfigSection<T> implements ConfigType<T> {
   ///
   /// @param description its description, without a period, for the schema and messages
   /// @param fallback its default, if any
-  record Key(ConfigType<?> shape, String description, boolean required, Optional<?> fallback) {}
+  record Key(ConfigValueType<?> shape, String description, boolean required, Optional<?> fallback) {}
 
   /// Keys that exclude each other.
   ///
@@ -73,11 +73,11 @@ public final class ConfigSection<T> implements ConfigType<T> {
     return new ConfigSection<>(name, description, values -> values.bind(type));
   }
 
-  public ConfigSection<T> required(String key, ConfigType<?> shape, String description) {
+  public ConfigSection<T> required(String key, ConfigValueType<?> shape, String description) {
     return add(key, new Key(shape, description, true, Optional.empty()));
   }
 
-  public ConfigSection<T> optional(String key, ConfigType<?> shape, String description) {
+  public ConfigSection<T> optional(String key, ConfigValueType<?> shape, String description) {
     return add(key, new Key(shape, description, false, Optional.empty()));
   }
 
@@ -95,7 +95,7 @@ public final class ConfigSection<T> implements ConfigType<T> {
 
   /// A key with a default that `text` describes.
   public ConfigSection<T> withDefault(
-      String key, ConfigType<?> shape, Object fallback, String text, String description) {
+      String key, ConfigValueType<?> shape, Object fallback, String text, String description) {
     return add(
         key,
         new Key(
@@ -109,7 +109,7 @@ public final class ConfigSection<T> implements ConfigType<T> {
   }
 
   /// A list that is empty by default.
-  public ConfigSection<T> list(String key, ConfigType<?> item, String description) {
+  public ConfigSection<T> list(String key, ConfigValueType<?> item, String description) {
     return withDefault(key, ConfigListType.of(item), List.of(), "[]", description);
   }
 
@@ -121,7 +121,7 @@ public final class ConfigSection<T> implements ConfigType<T> {
       String fileDescription) {
     alternatives.add(new ExclusiveKeys(List.of(key, key + "File"), false));
     return optional(key, scalar, description)
-        .optional(key + "File", ConfigTypes.SECRET_FILE, fileDescription)
+        .optional(key + "File", ConfigScalarTypes.SECRET_FILE, fileDescription)
         .computed(key, values -> values.secret(key));
   }
 

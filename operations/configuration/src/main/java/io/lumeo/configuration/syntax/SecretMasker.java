@@ -24,7 +24,7 @@ public final class SecretMasker {
 
   private SecretMasker() {}
 
-  public static String mask(ConfigFileText source) {
+  public static String mask(ConfigSourceFile source) {
     var masked = UrlCredentialMasker.mask(maskKnown(source));
     masked = NAMED.matcher(masked).replaceAll("$1" + MASKED);
     return USER_IN_ADDRESS.matcher(masked).replaceAll("$1" + MASKED + "@");
@@ -35,7 +35,7 @@ public final class SecretMasker {
     return NAMED.matcher(text).find();
   }
 
-  private static String maskKnown(ConfigFileText source) {
+  private static String maskKnown(ConfigSourceFile source) {
     var found = new ArrayList<YamlNode.Scalar>();
     // Errors are ignored: the second pass handles text that cannot be parsed.
     BoundedYamlParser.parse(source, new ArrayList<>())

@@ -28,7 +28,7 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 /// booleans, lists and maps. Each edit is parsed again and compared with the same edit made on the
 /// data, and refused if they differ: so neither an alias nor a hostile value can change anything
 /// else.
-public record YamlEditor(ConfigFileText source) {
+public record YamlEditor(ConfigSourceFile source) {
   /// A node with its span in the text. The children of a mapping alternate keys and values.
   private record Node(Event event, int start, int end, int column, List<Node> children) {
     boolean isFlow() {
@@ -191,7 +191,7 @@ public record YamlEditor(ConfigFileText source) {
       target = child(target, step).orElseThrow();
     }
     edit.accept(target);
-    var edited = new YamlEditor(new ConfigFileText(source.file(), text));
+    var edited = new YamlEditor(new ConfigSourceFile(source.file(), text));
     if (!edited.data().equals(Optional.of(expected))) {
       throw unsafeEdit();
     }

@@ -1,7 +1,7 @@
 package io.lumeo.forecasts.trend;
 
-import io.lumeo.forecasts.SeriesAdjustment;
-import io.lumeo.forecasts.UsageEvent;
+import io.lumeo.forecasts.TimeSeriesStepAdjustment;
+import io.lumeo.forecasts.UsageJumpEvent;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,41 +27,41 @@ public final class ChangePointFilter {
   private static final int MIN_VALUES = 12;
 
   /// A series without its steps, and what they were, oldest first.
-  public record AdjustedSeries(ResampledSeries series, List<SeriesAdjustment> adjustments) {}
+  public record AdjustedSeries(ResampledSeries series, List<TimeSeriesStepAdjustment> adjustments) {}
 
   private ChangePointFilter() {}
 
-  public static AdjustedSeries clean(ResampledSeries series, List<UsageEvent> events) {
-    var adjustments = new ArrayList<SeriesAdjustment>();
+  public static AdjustedSeries clean(ResampledSeries series, List<UsageJumpEvent> events) {
+    var adjustments = new ArrayList<TimeSeriesStepAdjustment>();
     var current = cutAtNewRules(series, events, adjustments);
     var steps = knownSteps(current, events);
     for (var jump : jumps(current, steps)) {
-      steps.put(jump, new UsageEvent(current.at(jump), UsageEvent.Kind.UNEXPLAINED));
+      steps.put(jump, new UsageJumpEvent(current.at(jump), UsageJumpEvent.Kind.UNEXPLAINED));
     }
     return subtract(current, steps, adjustments);
   }
 
   private static ResampledSeries cutAtNewRules(
-      ResampledSeries series, List<UsageEvent> events, List<SeriesAdjustment> adjustments) {
+      ResampledSeries series, List<UsageJumpEvent> events, List<TimeSeriesStepAdjustment> adjustments) {
     var last =
         events.stream()
-            .filter(event -> event.kind() == UsageEvent.Kind.NEW_RULES)
+            .filter(event -> event.kind() == UsageJumpEvent.Kind.NEW_RULES)
             .filter(event -> !event.at().isAfter(series.at(series.count() - MIN_VALUES)))
             .filter(event -> event.at().isAfter(series.at(0)))
             .reduce((one, other) -> other.at().isAfter(one.at()) ? other : one);
     if (last.isEmpty()) {
       return series;
     }
-    adjustments.add(new SeriesAdjustment(last.get(), 0));
+    adjustments.add(new TimeSeriesStepAdjustment(last.get(), 0));
     var first = indexAfter(series, last.get().at());
     return series.withValues(Arrays.copyOfRange(series.values(), first, series.count()));
   }
 
   /// The index of the first value after each event that does not keep happening.
-  private static SortedMap<Integer, UsageEvent> knownSteps(
-      ResampledSeries series, List<UsageEvent> events) {
-    var counts = new EnumMap<UsageEvent.Kind, Integer>(UsageEvent.Kind.class);
-    var steps = new TreeMap<Integer, UsageEvent>();
+  private static SortedMap<Integer, UsageJumpEvent> knownSteps(
+      ResampledSeries series, List<UsageJumpEvent> events) {
+    var counts = new EnumMap<UsageJumpEvent.Kind, Integer>(UsageJumpEvent.Kind.class);
+    var steps = new TreeMap<Integer, UsageJumpEvent>();
     for (var event : events) {
       if (isStep(event) && isInside(series, event.at())) {
         counts.merge(event.kind(), 1, Integer::sum);
@@ -77,8 +77,8 @@ public final class ChangePointFilter {
     return steps;
   }
 
-  private static boolean isStep(UsageEvent event) {
-    return event.kind() != UsageEvent.Kind.NEW_RULES;
+  private static boolean isStep(UsageJumpEvent event) {
+    return event.kind() != UsageJumpEvent.Kind.NEW_RULES;
   }
 
   private static boolean isInside(ResampledSeries series, Instant at) {
@@ -95,7 +95,7 @@ public final class ChangePointFilter {
   }
 
   /// Outlier changes, if they are few; many of them are the pattern.
-  private static List<Integer> jumps(ResampledSeries series, Map<Integer, UsageEvent> known) {
+  private static List<Integer> jumps(ResampledSeries series, Map<Integer, UsageJumpEvent> known) {
     var changes = RobustStatistics.differences(series.values());
     if (changes.length < MIN_VALUES) {
       return List.of();
@@ -123,8 +123,8 @@ public final class ChangePointFilter {
 
   private static AdjustedSeries subtract(
       ResampledSeries series,
-      SortedMap<Integer, UsageEvent> steps,
-      List<SeriesAdjustment> adjustments) {
+      SortedMap<Integer, UsageJumpEvent> steps,
+      List<TimeSeriesStepAdjustment> adjustments) {
     var values = series.values();
     var medianChange = RobustStatistics.median(RobustStatistics.differences(values));
     for (var step : steps.entrySet()) {
@@ -133,7 +133,7 @@ public final class ChangePointFilter {
       for (var i = 0; i < index; i++) {
         values[i] += jump;
       }
-      adjustments.add(new SeriesAdjustment(step.getValue(), jump));
+      adjustments.add(new TimeSeriesStepAdjustment(step.getValue(), jump));
     }
     return new AdjustedSeries(series.withValues(values), List.copyOf(adjustments));
   }

@@ -8,7 +8,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Severity;
@@ -86,14 +86,14 @@ class RecordedHostTest {
     assertThat(examined.gauges()).hasSize(4);
   }
 
-  private static HealthCheckReport examine(LvmSystem system) throws StorageSystemException {
+  private static HealthCheckReport examine(LvmStorageSystem system) throws StorageSystemException {
     var diagnosis = system.diagnose(seen -> new RemedyAdvisor(seen, system::preview, List.of()));
     var advisor = new RemedyAdvisor(diagnosis.inventory(), system::preview, List.of());
     return HealthChecker.check(diagnosis, advisor, BuiltInAlertRules.defaults());
   }
 
-  private LvmSystem system(CommandRunner commands) {
-    return new LvmSystem(
+  private LvmStorageSystem system(CommandRunner commands) {
+    return new LvmStorageSystem(
         "host",
         commands,
         directory,

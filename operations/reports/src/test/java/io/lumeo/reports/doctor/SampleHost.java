@@ -2,7 +2,7 @@ package io.lumeo.reports.doctor;
 
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.BuiltInAlertRules;
-import io.lumeo.lvm.LvmTraits;
+import io.lumeo.lvm.LvmPoolTraits;
 import io.lumeo.lvm.report.SampleReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Remedy;
@@ -84,7 +84,7 @@ final class SampleHost {
     return new Pool(
         "G",
         "vg",
-        LvmTraits.volumeGroup("vg"),
+        LvmPoolTraits.volumeGroup("vg"),
         null,
         data,
         new SpaceUsage(MIB, MIB / 10),
@@ -104,7 +104,7 @@ final class SampleHost {
     return new Pool(
         "P",
         "pool",
-        LvmTraits.thinPool("vg"),
+        LvmPoolTraits.thinPool("vg"),
         "G",
         data,
         metadata,
@@ -159,7 +159,7 @@ final class SampleHost {
         new Pool(
             g.uuid(),
             name,
-            LvmTraits.volumeGroup(name),
+            LvmPoolTraits.volumeGroup(name),
             null,
             g.data(),
             g.metadata(),

@@ -125,7 +125,7 @@ public record AuditService(LocalServiceContext context) {
   /// @throws IOException if the configuration or the audit log cannot be read
   public AuditSearchResult search(AuditFilter filter) throws StorageSystemException, IOException {
     int limit = filter.limit();
-    var target = AuditTarget.of(filter.target(), context);
+    var target = AuditTargetFilter.of(filter.target(), context);
     var now = context.now();
     var configuration = target == null ? context.configuration() : target.configuration();
     var naming = List.<AuditRow>of();
@@ -171,7 +171,7 @@ public record AuditService(LocalServiceContext context) {
     }
   }
 
-  private boolean isRecorded(AuditTarget target) throws IOException {
+  private boolean isRecorded(AuditTargetFilter target) throws IOException {
     return !find(target.configuration(), List.of(AuditNameResolver.queryByTarget(target.path())))
         .isEmpty();
   }

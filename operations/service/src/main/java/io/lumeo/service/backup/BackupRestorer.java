@@ -1,9 +1,9 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.SnapshotBackup;
@@ -37,7 +37,7 @@ record BackupRestorer(LocalServiceContext context) {
       var copy = bucket.contents().find(source.path());
       var locator = context.locator();
       var destination =
-          CopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
+          SnapshotCopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
       if (destination.needsPool()) {
         if (context.dryRun()) {
           var description =
@@ -68,7 +68,7 @@ record BackupRestorer(LocalServiceContext context) {
       SnapshotCopyRun run,
       BackupRepository bucket,
       SnapshotBackup copy,
-      CopyTarget there,
+      SnapshotCopyTarget there,
       String name)
       throws StorageSystemException, IOException {
     var host = there.host();
@@ -101,7 +101,7 @@ record BackupRestorer(LocalServiceContext context) {
     }
   }
 
-  private static String describe(CopyTarget there, SnapshotBackup copy, CopyResult copied) {
+  private static String describe(SnapshotCopyTarget there, SnapshotBackup copy, SnapshotCopyResult copied) {
     var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
     return copied.unchanged()
         ? "unchanged: already exists as %s".formatted(name)

@@ -11,7 +11,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -37,10 +37,10 @@ public record BackupService(LocalServiceContext context) {
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageSystemException if the source does not exist or the transfer fails
   /// @throws IOException if the target is invalid or the audit log cannot be written
-  public CopyReport copy(StorageAddress source, String target, @Nullable String name)
+  public SnapshotCopyReport copy(StorageAddress source, String target, @Nullable String name)
       throws StorageSystemException, IOException {
     if (BucketUrl.hasScheme(source.system())) {
-      return new CopyReport(new BackupRestorer(context).copy(source, target, name), null, null);
+      return new SnapshotCopyReport(new BackupRestorer(context).copy(source, target, name), null, null);
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     if (BucketUrl.hasScheme(target)) {
@@ -48,14 +48,14 @@ public record BackupService(LocalServiceContext context) {
     }
     rejectImageFile(found, target);
     var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
-    return copies().copy(found, CopyDestination.parse(target, retry, context.locator()), name);
+    return copies().copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
   }
 
   /// Compares the copies in a pool with their source snapshots.
   ///
   /// @throws StorageSystemException if the target is a bucket or the comparison fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotReport compare(StorageAddress source, String target)
+  public SnapshotOperationResults compare(StorageAddress source, String target)
       throws StorageSystemException, IOException {
     if (BucketUrl.hasScheme(target)) {
       throw new StorageSystemException.Unsupported(
@@ -64,21 +64,21 @@ public record BackupService(LocalServiceContext context) {
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     var retry = RemedyAction.COMPARE_COPIES.of(found.name());
-    return copies().compare(found, CopyDestination.parse(target, retry, context.locator()));
+    return copies().compare(found, SnapshotCopyDestination.parse(target, retry, context.locator()));
   }
 
   private SnapshotCopyService copies() {
     return new SnapshotCopyService(context, new HashSet<>());
   }
 
-  private CopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
+  private SnapshotCopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
       throws StorageSystemException, IOException {
     SnapshotCopyRun.checkReadable(found.host());
     try (var buckets = BackupBucketService.open(context, url);
         var workspace = context.workspace(found.configuration())) {
       var bucket = buckets.bucket();
       if (context.dryRun()) {
-        return CopyReport.of(found, List.of(dryRun(found, bucket)), null);
+        return SnapshotCopyReport.of(found, List.of(dryRun(found, bucket)), null);
       }
       if (!found.snapshot().isSnapshot()) {
         var _ = bucket.contents(); // a wrong key or bucket leaves no snapshot behind
@@ -89,10 +89,10 @@ public record BackupService(LocalServiceContext context) {
         var done = upload(copies().run(workspace), source, bucket, name);
         results.add(source.done(describe(bucket, done)));
         var address = new StorageAddress(bucket.name(), done.backup().shortId());
-        return CopyReport.of(
+        return SnapshotCopyReport.of(
             found,
             results,
-            new CopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
+            new SnapshotCopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
       } catch (StorageSystemException failure) {
         copies().warnIfTaken(found, source);
         throw failure;

@@ -4,12 +4,12 @@ import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
 import io.lumeo.agent.migration.VolumeMigrator.Target;
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
@@ -106,26 +106,26 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         action, isDry ? null : migrations.status(started.migration()), started.transferredBytes());
   }
 
-  private CopyDestination destination(
+  private SnapshotCopyDestination destination(
       StorageAddress address, String target, Configuration configuration)
       throws StorageSystemException, IOException {
     return configuration.hosts().stream().anyMatch(host -> host.name().equals(target))
-        ? new CopyDestination(target, Optional.empty())
-        : CopyDestination.parse(
+        ? new SnapshotCopyDestination(target, Optional.empty())
+        : SnapshotCopyDestination.parse(
             target, RemedyAction.START_MIGRATION.of(address), context.locator());
   }
 
   /// An unconfigured host is stored in the migration itself. Listing it under `hosts` would subject
   /// it to the policies and growth rules for all hosts.
   private Target target(
-      CopyDestination destination, @Nullable String name, Configuration configuration)
+      SnapshotCopyDestination destination, @Nullable String name, Configuration configuration)
       throws StorageSystemException, IOException {
     var system = destination.system();
     var directory =
         StorageAddress.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
     var listed =
         directory.isPresent()
-            ? PoolConfiguration.hostOf(configuration, directory.get())
+            ? PoolConfigFiles.hostOf(configuration, directory.get())
             : Optional.of(HostResolver.settings(system, configuration.hosts()))
                 .filter(configuration.hosts()::contains);
     if (listed.isPresent()) {
@@ -142,7 +142,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         name);
   }
 
-  private void checkSame(Endpoints endpoints, CopyDestination destination, @Nullable String name)
+  private void checkSame(Endpoints endpoints, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     var migration = endpoints.migration();
     if (destination.needsPool()
@@ -161,7 +161,7 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
             .location()
             .identity()
             .equals(endpoints.target().settings().location().identity())
-        && CopyTarget.on(endpoints.target(), wanted.pool())
+        && SnapshotCopyTarget.on(endpoints.target(), wanted.pool())
             .poolName()
             .equals(endpoints.migration().copies().pool());
   }

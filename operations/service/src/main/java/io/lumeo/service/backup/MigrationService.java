@@ -1,11 +1,11 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.migration.MigrationCutover;
 import io.lumeo.agent.migration.MigrationStatus;
-import io.lumeo.agent.migration.MovedVolume;
+import io.lumeo.agent.migration.MigrationResult;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
@@ -16,7 +16,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ProgressKind;
@@ -120,7 +120,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws StorageSystemException if the volume stays in use or the cutover fails
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
   /// @throws InterruptedException if the thread is interrupted
-  public Optional<MovedVolume> finish(
+  public Optional<MigrationResult> finish(
       VolumeMigration migration, Optional<CommandHook> stop, Duration timeout)
       throws StorageSystemException, IOException, InterruptedException {
     var endpoints = endpoints(migration);
@@ -239,7 +239,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
 
     @Override
-    public void checkWritable(List<ConfigFileText> sources)
+    public void checkWritable(List<ConfigSourceFile> sources)
         throws StorageSystemException, IOException {
       store.checkWritable(sources);
     }
@@ -264,7 +264,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
     /// The audit log must be closed before the configuration is changed.
     @Override
-    public <T> T within(Endpoints endpoints, VolumeMigrator.Work<RunContext, T> work)
+    public <T> T within(Endpoints endpoints, VolumeMigrator.Work<JobRunContext, T> work)
         throws StorageSystemException, IOException, InterruptedException {
       context.requester().setAudited(audits);
       try (var workspace = context.workspace(Optional.of(endpoints.configuration()))) {

@@ -1,14 +1,14 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotCopyRun;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.StateSession;
+import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -39,19 +39,19 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
   /// @throws IOException if the pool cannot be created or the audit log cannot be written
-  public CopyReport copy(VolumeLookup source, CopyDestination destination, @Nullable String name)
+  public SnapshotCopyReport copy(VolumeLookup source, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name);
   }
 
-  CopyReport copy(ResolvedSnapshot found, CopyDestination destination, @Nullable String name)
+  SnapshotCopyReport copy(ResolvedSnapshot found, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {
       if (context.dryRun()) {
         var description =
             "create a pool in %s and transfer all data".formatted(destination.system());
-        return CopyReport.of(found, List.of(found.dryRun(description)), null);
+        return SnapshotCopyReport.of(found, List.of(found.dryRun(description)), null);
       }
       results.add(destination.createPool());
     }
@@ -60,7 +60,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     var planned = job(found, target, holder, name); // refuses the volume's own pool
     try (var workspace = context.workspace(found.configuration())) {
       if (context.dryRun()) {
-        return CopyReport.of(found, List.of(dryRun(run(workspace), found, planned)), null);
+        return SnapshotCopyReport.of(found, List.of(dryRun(run(workspace), found, planned)), null);
       }
       var source = snapshotOf(found, workspace, results);
       var job = job(source, target, holder, name);
@@ -69,10 +69,10 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
         results.add(source.done(SnapshotCopyRun.summarize(job, copied)));
         var copy = job.nameOf(copied);
         var path = target.inventory().pools().size() == 1 ? copy : target.nameOf(copy);
-        return CopyReport.of(
+        return SnapshotCopyReport.of(
             found,
             results,
-            new CopyReport.CopyLocation(
+            new SnapshotCopyReport.CopyLocation(
                 new StorageAddress(target.host().name(), path), false, sourcePool(source)));
       } catch (StorageSystemException failure) {
         warnIfTaken(found, source);
@@ -85,12 +85,12 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   ///
   /// @throws StorageSystemException if the source does not exist or the comparison fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotReport compare(VolumeLookup source, CopyDestination destination)
+  public SnapshotOperationResults compare(VolumeLookup source, SnapshotCopyDestination destination)
       throws StorageSystemException, IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);
   }
 
-  SnapshotReport compare(ResolvedSnapshot found, CopyDestination destination)
+  SnapshotOperationResults compare(ResolvedSnapshot found, SnapshotCopyDestination destination)
       throws StorageSystemException, IOException {
     var target = destination.open(context);
     if (context.dryRun()) {
@@ -108,11 +108,11 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
   }
 
-  SnapshotCopyRun run(StateSession workspace) throws IOException {
+  SnapshotCopyRun run(StateDatabaseSession workspace) throws IOException {
     return new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
   }
 
-  private CopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Volume snapshot)
+  private SnapshotCopyResult transfer(SnapshotCopyRun run, SnapshotCopyRun.Job job, Volume snapshot)
       throws StorageSystemException, IOException {
     var key = snapshot.origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
@@ -150,7 +150,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
 
   /// Takes a snapshot if the source is a volume, and adds that to the results.
   ResolvedSnapshot snapshotOf(
-      ResolvedSnapshot volume, StateSession workspace, List<OperationResult> results)
+      ResolvedSnapshot volume, StateDatabaseSession workspace, List<OperationResult> results)
       throws StorageSystemException, IOException {
     if (volume.snapshot().isSnapshot()) {
       return volume;
@@ -178,7 +178,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
               .formatted(found.name()));
     }
     var wanted = volume.name() + "-" + UTC.format(context.now());
-    var free = new CopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
+    var free = new SnapshotCopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
     return new Change.CreateSnapshot(volume.uuid(), free, null, false, true, new TreeSet<>());
   }
 
@@ -191,7 +191,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   }
 
   private static SnapshotCopyRun.Job job(
-      ResolvedSnapshot found, CopyTarget target, String holder, @Nullable String name)
+      ResolvedSnapshot found, SnapshotCopyTarget target, String holder, @Nullable String name)
       throws StorageSystemException {
     return SnapshotCopyRun.Job.of(
         found.host(),

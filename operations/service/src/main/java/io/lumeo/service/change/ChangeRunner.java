@@ -3,9 +3,9 @@ package io.lumeo.service.change;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeResult;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.SystemHandle;
+import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeRunner {
   private final ServiceContext context;
   private final UserInteraction requester;
-  private final SystemHandle target;
+  private final StorageSystemHandle target;
   private final List<ChangeResult> results = new ArrayList<>();
   private final Map<String, Boolean> confirmed = new HashMap<>();
   private @Nullable ChangeSet request;
 
-  private ChangeRunner(ServiceContext context, SystemHandle target) {
+  private ChangeRunner(ServiceContext context, StorageSystemHandle target) {
     this.context = context;
     this.requester = context.requester();
     this.target = target;
@@ -52,7 +52,7 @@ public final class ChangeRunner {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport runOne(
+  public static ChangeSetResult runOne(
       ServiceContext context, String system, InventoryFunction<Change> change)
       throws StorageSystemException, IOException {
     return run(context, system, names -> ChangeSet.of(change.apply(names)));
@@ -63,7 +63,7 @@ public final class ChangeRunner {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public static ChangeReport run(
+  public static ChangeSetResult run(
       ServiceContext context, String system, InventoryFunction<ChangeSet> changes)
       throws StorageSystemException, IOException {
     var target = context.open(system);
@@ -74,7 +74,7 @@ public final class ChangeRunner {
     }
   }
 
-  private ChangeReport applyAll(InventoryFunction<ChangeSet> lookup)
+  private ChangeSetResult applyAll(InventoryFunction<ChangeSet> lookup)
       throws StorageSystemException, IOException {
     apply(inventory -> {
       requester.setAudited(false);
@@ -87,7 +87,7 @@ public final class ChangeRunner {
         apply(_ -> next);
       }
     } catch (StorageSystemException | IOException failure) {
-      requester.onPartialCompletion(new ChangeReport(results));
+      requester.onPartialCompletion(new ChangeSetResult(results));
       throw failure;
     }
     return report(all);
@@ -142,11 +142,11 @@ public final class ChangeRunner {
     return confirmed.get(loss);
   }
 
-  private ChangeReport report(ChangeSet done) {
+  private ChangeSetResult report(ChangeSet done) {
     var before = results.getFirst().inventory().orElseThrow();
     var policies = new PolicyImpactAnalyzer(target.host().name(), target.configuration());
     var deleted = new ArrayList<Volume>();
-    var deselections = new ArrayList<ChangeReport.Deselection>();
+    var deselections = new ArrayList<ChangeSetResult.Deselection>();
     for (var change : done.changes()) {
       if (change instanceof Change.Trash(var uuid, _)) {
         before.volume(uuid).ifPresent(deleted::add);
@@ -158,6 +158,6 @@ public final class ChangeRunner {
     }
     var idle =
         deleted.isEmpty() ? List.<String>of() : policies.policiesSelectingOnly(deleted, before);
-    return new ChangeReport(results, done.summary(), done.hints(), idle, deselections);
+    return new ChangeSetResult(results, done.summary(), done.hints(), idle, deselections);
   }
 }

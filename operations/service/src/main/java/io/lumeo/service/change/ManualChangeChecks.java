@@ -5,7 +5,7 @@ import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.monitoring.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.mount.MountGuard;
+import io.lumeo.service.mount.MountedVolumeGuard;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
@@ -18,7 +18,7 @@ public final class ManualChangeChecks {
 
   public static AdmissionCheck of(
       ServiceContext context, ManagedHost host, Optional<Configuration> configuration) {
-    return MountGuard.of(
+    return MountedVolumeGuard.of(
         host.settings().location().selectingDirectory(),
         (system, change) ->
             configuration.isPresent() && OverProvisioningGuard.appliesTo(change)

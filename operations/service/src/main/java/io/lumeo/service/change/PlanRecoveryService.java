@@ -3,7 +3,7 @@ package io.lumeo.service.change;
 import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -38,13 +38,13 @@ public record PlanRecoveryService(LocalServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport recover(String system, String id, boolean undo)
+  public ChangeSetResult recover(String system, String id, boolean undo)
       throws StorageSystemException, IOException {
     var target = context.open(system);
     var storage = target.host().system();
     var unfinished = find(storage, id);
     if (context.dryRun()) {
-      return new ChangeReport(
+      return new ChangeSetResult(
           List.of(
               new ChangeResult(
                   unfinished.plan(), Optional.of(storage.inventory()), Optional.empty())));
@@ -62,7 +62,7 @@ public record PlanRecoveryService(LocalServiceContext context) {
                   ? changes.undo(storage, context.author(), unfinished, progress)
                   : changes.finish(storage, context.author(), unfinished, progress);
             });
-    return new ChangeReport(
+    return new ChangeSetResult(
         List.of(new ChangeResult(unfinished.plan(), Optional.empty(), Optional.of(outcome))));
   }
 

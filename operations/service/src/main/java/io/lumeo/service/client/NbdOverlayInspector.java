@@ -7,9 +7,9 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 
@@ -17,17 +17,17 @@ import java.nio.file.Files;
 /// log replay, go to a temporary file, so an inspection uses no pool space.
 ///
 /// @param scratchBytes the maximum that the host may write
-public record NbdOverlayInspector(VolumeInspector host, long scratchBytes)
+public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBytes)
     implements FileSystemInspector {
 
   /// Creates an inspector with space for the largest XFS log, 2 GiB.
-  public NbdOverlayInspector(VolumeInspector host) {
+  public NbdOverlayInspector(VolumeFileSystemInspector host) {
     this(host, 2L << 30);
   }
 
   @Override
-  public InspectionReport inspect(
-      String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(
+      String inspection, BlockDevice device, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     try (var scratch = createTemporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);

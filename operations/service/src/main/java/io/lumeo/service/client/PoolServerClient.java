@@ -8,7 +8,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.RemoteDriverMessages.LoginLinkView;
@@ -39,7 +39,7 @@ public final class PoolServerClient {
   /// The number of items requested per page.
   static final int PAGE_SIZE = 5000;
 
-  private final RunningServer server;
+  private final RunningServerInfo server;
   private final PoolServerTransport http;
   private final UserPrincipal owner;
 
@@ -53,7 +53,7 @@ public final class PoolServerClient {
   /// @param limit the timeout of a query to a live server
   /// @param healthTimeout the timeout of a liveness check
   PoolServerClient(
-      RunningServer server,
+      RunningServerInfo server,
       OwnerToken token,
       Duration probeInterval,
       Duration limit,
@@ -67,11 +67,11 @@ public final class PoolServerClient {
         new ReadTimeout(probeInterval, null, () -> server.requireAlive(healthTimeout));
   }
 
-  /// The client of a directory's server, if one is [running][RunningServer#find].
+  /// The client of a directory's server, if one is [running][RunningServerInfo#find].
   ///
   /// @throws IOException if the server does not respond or its token cannot be read
   public static Optional<PoolServerClient> find(Path directory) throws IOException {
-    var server = RunningServer.find(directory);
+    var server = RunningServerInfo.find(directory);
     return server.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -80,7 +80,7 @@ public final class PoolServerClient {
                 OwnerToken.read(directory),
                 Duration.ofSeconds(3),
                 Duration.ofMinutes(2),
-                RunningServer.HEALTH_TIMEOUT));
+                RunningServerInfo.HEALTH_TIMEOUT));
   }
 
   /// Asks the listener for its identity, without sending a token.
@@ -108,12 +108,12 @@ public final class PoolServerClient {
   /// Lists the NBD exports and their clients.
   ///
   /// @throws StorageSystemException if the server is unreachable or returns an error
-  public List<ExportView> exports() throws StorageSystemException {
-    var all = new ArrayList<ExportView>();
+  public List<NbdExportView> exports() throws StorageSystemException {
+    var all = new ArrayList<NbdExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
           list(
-              SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), ExportView.class);
+              SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), NbdExportView.class);
       all.addAll(page);
       if (page.size() < PAGE_SIZE) {
         return all;

@@ -5,7 +5,7 @@ import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
 
-/// The request and response bodies between [RemotePoolSystem] and the server, other than the
+/// The request and response bodies between [RemotePoolStorageSystem] and the server, other than the
 /// storage model's records.
 public final class RemoteDriverMessages {
 

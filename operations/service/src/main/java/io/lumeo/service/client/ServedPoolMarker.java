@@ -22,7 +22,7 @@ public final class ServedPoolMarker {
   /// Records that this server serves the pool from `directory`.
   ///
   /// @throws IOException if the marker cannot be written
-  public static void write(PoolFiles files, Path directory, RunningServer server)
+  public static void write(PoolFiles files, Path directory, RunningServerInfo server)
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
     try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
@@ -51,7 +51,7 @@ public final class ServedPoolMarker {
       return marked;
     }
     var own = own(files);
-    return own.isPresent() && RunningServer.find(own.get()).isPresent() ? own : Optional.empty();
+    return own.isPresent() && RunningServerInfo.find(own.get()).isPresent() ? own : Optional.empty();
   }
 
   /// Ignores the marker of a killed server, since the directory may serve another pool by now, and
@@ -66,7 +66,7 @@ public final class ServedPoolMarker {
         return Optional.empty();
       }
       var directory = Path.of(lines.getLast());
-      return RunningServer.find(directory)
+      return RunningServerInfo.find(directory)
           .filter(server -> server.instance().equals(lines.getFirst()))
           .map(_ -> directory);
     } catch (NoSuchFileException _) {

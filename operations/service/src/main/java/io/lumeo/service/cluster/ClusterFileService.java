@@ -2,11 +2,11 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.FileDefect;
+import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
-import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.fuse.FuseMount;
@@ -31,15 +31,15 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @param files null if the masters have no quorum
   public record FileStoreStatus(
-      HealthStatus.State health, String healthReason, @Nullable FileTotals files) {}
+      HealthStatus.State health, String healthReason, @Nullable ClusterFileStats files) {}
 
   /// The result of verifying a file.
   ///
   /// @param rewritten the defects that were repaired by rewriting the data
   public record FileVerificationResult(
       FileVersion file,
-      List<FileDefect> flaws,
-      List<FileDefect> rewritten,
+      List<DamagedFileRange> flaws,
+      List<DamagedFileRange> rewritten,
       List<UnrepairedSegment> unrepaired) {}
 
   /// A corrupt segment that could not be repaired.
@@ -211,7 +211,7 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public List<DirectoryRule> rules() throws StorageSystemException, IOException {
+  public List<DirectoryStorageRule> rules() throws StorageSystemException, IOException {
     return withFiles("list the rules", ClusterFileStore::rules);
   }
 
@@ -222,7 +222,7 @@ public record ClusterFileService(SelectedCluster cluster) {
   public FileChangeResult rule(DirectoryRuleRequest request)
       throws StorageSystemException, IOException {
     var outcome = change("file.rule", request.description(), (changes, _) -> changes.rule(request));
-    if (outcome.result() instanceof DirectoryRule rule
+    if (outcome.result() instanceof DirectoryStorageRule rule
         && rule.redundancy().erasureCoding() != null) {
       cluster
           .administration()
@@ -236,7 +236,7 @@ public record ClusterFileService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if local I/O fails
-  public FileTotals collectGarbage() throws StorageSystemException, IOException {
+  public ClusterFileStats collectGarbage() throws StorageSystemException, IOException {
     return withFiles(
         "collect garbage",
         files -> {

@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.backup.BackupKind;
-import io.lumeo.cluster.backup.BackupLocation;
-import io.lumeo.cluster.backup.BackupSummary;
+import io.lumeo.cluster.backup.ClusterBackupKind;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
+import io.lumeo.cluster.backup.ClusterBackupSummary;
 import io.lumeo.cluster.driver.ExtentView;
-import io.lumeo.cluster.files.FileRecovery;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.files.ClusterFileRecovery;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
@@ -40,13 +40,13 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       EnvironmentVariables variables,
       boolean data,
       @Nullable Duration keep,
-      Consumer<BackupSummary> done)
+      Consumer<ClusterBackupSummary> done)
       throws StorageSystemException, IOException {
 
-    var kind = data ? BackupKind.DATA : BackupKind.METADATA;
-    try (var place = BackupLocation.of(location, variables::get)) {
+    var kind = data ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA;
+    try (var place = ClusterBackupLocation.of(location, variables::get)) {
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
-      BackupSummary taken;
+      ClusterBackupSummary taken;
       try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
         taken =
             cluster.change(
@@ -122,7 +122,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// The state of a restore.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public RestoreReport restore(List<String> excluded) throws StorageSystemException {
+  public MasterRestoreReport restore(List<String> excluded) throws StorageSystemException {
     return cluster.administration().restore(excluded);
   }
 
@@ -145,13 +145,13 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public FileRecovery.Result recoverFiles(String directory, boolean inPlace)
+  public ClusterFileRecovery.Result recoverFiles(String directory, boolean inPlace)
       throws StorageSystemException, IOException {
     boolean dryRun = cluster.context().dryRun();
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
     }
-    var options = new FileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
+    var options = new ClusterFileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
     try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
       var administration = cluster.administration();
@@ -169,7 +169,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public void discardSegments(FileRecovery.Result result)
+  public void discardSegments(ClusterFileRecovery.Result result)
       throws StorageSystemException, IOException {
     cluster
         .context()
@@ -185,12 +185,12 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public RestoreReport discard(String found) throws StorageSystemException, IOException {
+  public MasterRestoreReport discard(String found) throws StorageSystemException, IOException {
     cluster.context().confirm(describeLoss(restore(List.of()), found));
     return discard(cluster, found);
   }
 
-  private static RestoreReport discard(SelectedCluster cluster, String found)
+  private static MasterRestoreReport discard(SelectedCluster cluster, String found)
       throws StorageSystemException, IOException {
     return cluster.change(
         "cluster.discard",
@@ -202,7 +202,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   /// Describes the data lost by discarding an item.
   ///
   /// @throws StorageSystemException.NotFound if the report does not list it
-  private static String describeLoss(RestoreReport report, String id)
+  private static String describeLoss(MasterRestoreReport report, String id)
       throws StorageSystemException {
     if (report.staleDatanodes().contains(id)) {
       return ("all replicas on %s will be deleted, including any that are newer than the"
@@ -228,7 +228,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
   }
 
   /// Describes the origin of orphan extents.
-  public static String describeOrphan(RestoreReport.OrphanGroup found) {
+  public static String describeOrphan(MasterRestoreReport.OrphanGroup found) {
     return switch (found.kind()) {
       case NEW_VOLUME -> "a volume or files created after the backup";
       case FRAGMENTS -> "fragments of files erasure-coded after the backup";

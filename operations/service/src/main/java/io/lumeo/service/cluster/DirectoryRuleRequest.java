@@ -1,12 +1,12 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.protocol.files.DirectoryRuleUpdate;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
 
 /// A request to change or remove the rule of a directory.
 ///
 /// @param anyPrefix whether `directory` may be any prefix of paths
 public record DirectoryRuleRequest(
-    String directory, boolean anyPrefix, boolean remove, DirectoryRuleUpdate edit) {
+    String directory, boolean anyPrefix, boolean remove, DirectoryStorageRuleUpdate edit) {
 
   String prefix() {
     return FileNameResolver.path(directory);

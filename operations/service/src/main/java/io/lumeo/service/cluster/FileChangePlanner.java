@@ -2,10 +2,10 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.ProgressMonitor;
@@ -27,7 +27,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
   /// Returns a precondition that limits an upload to replacing the version that the user confirmed.
   FilePrecondition confirmReplace(String path) throws IOException {
     if (!cluster.context().requester().prompts()
-        || !DirectoryRule.of(path, files.rules()).keepVersions().isZero()) {
+        || !DirectoryStorageRule.of(path, files.rules()).keepVersions().isZero()) {
       return FilePrecondition.NONE;
     }
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
@@ -67,7 +67,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
     if (now || !file.latest()) {
       return purge(file, FileNameResolver.isId(name) ? List.of(file) : versions(file.path()));
     }
-    var keep = DirectoryRule.of(file.path(), files.rules()).keepDeleted();
+    var keep = DirectoryStorageRule.of(file.path(), files.rules()).keepDeleted();
     if (keep.isZero()) {
       cluster
           .context()
@@ -99,7 +99,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
 
   private List<FileVersion> versions(String path) throws IOException {
     var found = new ArrayList<FileVersion>();
-    for (var query = FileQuery.of(Scope.VERSIONS, path, ""); query != null; ) {
+    for (var query = FileListingQuery.of(Scope.VERSIONS, path, ""); query != null; ) {
       var page = files.list(query);
       page.files().stream().filter(file -> file.path().equals(path)).forEach(found::add);
       query = page.next() != null && page.next().after().equals(path) ? page.next() : null;
@@ -147,7 +147,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
   ConfirmedFileChange rule(DirectoryRuleRequest options) throws IOException {
     var prefix = options.prefix();
     var rules = files.rules();
-    var old = DirectoryRule.of(prefix, rules);
+    var old = DirectoryStorageRule.of(prefix, rules);
     if (!options.anyPrefix()
         && !prefix.equals(FileNameResolver.asDirectory(options.directory()))
         && !prefix.equals(old.prefix())) {
@@ -159,7 +159,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
     }
     var rule =
         options.remove()
-            ? DirectoryRule.inherited(prefix, rules)
+            ? DirectoryStorageRule.inherited(prefix, rules)
             : options.edit().applyTo(prefix, old);
     if (rule.keepsLessThan(old)) {
       cluster

@@ -1,6 +1,6 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.common.text.HumanFormat;
@@ -16,7 +16,7 @@ public final class FileInfoFormatter {
         .formatted(file.path(), file.id(), HumanFormat.flooredBytes(file.sizeBytes()));
   }
 
-  public static String of(DirectoryRule rule) {
+  public static String of(DirectoryStorageRule rule) {
     return "versions are kept %s, deleted files %s; %s"
         .formatted(time(rule.keepVersions()), time(rule.keepDeleted()), of(rule.redundancy()));
   }
@@ -35,7 +35,7 @@ public final class FileInfoFormatter {
   }
 
   public static String time(Duration keep) {
-    return keep.equals(DirectoryRule.FOREVER) ? "forever" : UnitFormat.format(keep);
+    return keep.equals(DirectoryStorageRule.FOREVER) ? "forever" : UnitFormat.format(keep);
   }
 
   public static String count(long count, String noun) {

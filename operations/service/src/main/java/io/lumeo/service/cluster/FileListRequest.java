@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.common.text.HumanFormat;
@@ -107,15 +107,15 @@ public record FileListRequest(
 
   private List<FileListRow> files(ClusterAdmin cluster, ServiceContext context)
       throws StorageSystemException, IOException {
-    var scope = versions ? FileQuery.Scope.VERSIONS : FileQuery.Scope.CURRENT;
+    var scope = versions ? FileListingQuery.Scope.VERSIONS : FileListingQuery.Scope.CURRENT;
     var query =
-        new FileQuery(
-            trash ? FileQuery.Scope.TRASH : scope,
+        new FileListingQuery(
+            trash ? FileListingQuery.Scope.TRASH : scope,
             FileNameResolver.path(prefix),
             recursive ? "" : "/",
             FileNameResolver.path(after),
             0,
-            FileQuery.MAX_LIMIT);
+            FileListingQuery.MAX_LIMIT);
     var rows = new ArrayList<FileListRow>();
     boolean leaderless = cluster.status().stale();
     boolean stale = false;

@@ -4,8 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -42,7 +42,7 @@ final class FileNameResolver {
     }
     var directory = asDirectory(name);
     // A mount keeps an empty directory as a file of the directory's own path.
-    for (var query = new FileQuery(scope, directory, "", directory, 0, 1); query != null; ) {
+    for (var query = new FileListingQuery(scope, directory, "", directory, 0, 1); query != null; ) {
       var page = files.list(query);
       if (!page.files().isEmpty()) {
         return Optional.of(directory);

@@ -6,7 +6,7 @@ import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
-import io.lumeo.service.ProgressScope;
+import io.lumeo.service.CloseableProgressMonitor;
 import io.lumeo.service.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
@@ -35,10 +35,10 @@ final class FileTransfer implements AutoCloseable {
   private static final long MIN_PART_BYTES = 16 << 20;
 
   private final VersionedFileStore files;
-  private final ProgressScope bar;
+  private final CloseableProgressMonitor bar;
   private final Thread watcher;
 
-  FileTransfer(VersionedFileStore files, ProgressScope bar, StopSignal stop) {
+  FileTransfer(VersionedFileStore files, CloseableProgressMonitor bar, StopSignal stop) {
     this.files = files;
     this.bar = bar;
     var worker = Thread.currentThread();

@@ -2,9 +2,9 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.s3.BucketManager;
 import io.lumeo.storage.StorageSystemException;
@@ -66,7 +66,7 @@ public record ObjectStorageService(SelectedCluster cluster) {
   /// Lists one page of files.
   ///
   /// @throws StorageSystemException if the cluster is unreachable or rejects the request
-  public FilePage list(FileQuery query) throws StorageSystemException {
+  public FileListingPage list(FileListingQuery query) throws StorageSystemException {
     return cluster.administration().listFiles(query, false);
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.VersionedFileStore;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
@@ -112,7 +112,7 @@ final class RecursiveFileOperation {
           for (var version : versions) {
             count.bytes += version.sizeBytes();
             count.lastId = Math.max(count.lastId, version.id());
-            if (DirectoryRule.of(version.path(), rules).keepDeleted().isZero()) {
+            if (DirectoryStorageRule.of(version.path(), rules).keepDeleted().isZero()) {
               count.withoutTrash++;
             }
           }
@@ -139,7 +139,7 @@ final class RecursiveFileOperation {
 
   private void forEachPath(Scope scope, PathAction step) throws IOException {
     var versions = new ArrayList<FileVersion>();
-    for (var query = FileQuery.of(scope, directory, ""); query != null; ) {
+    for (var query = FileListingQuery.of(scope, directory, ""); query != null; ) {
       var page = files.list(query);
       for (var version : page.files()) {
         if (!versions.isEmpty() && !versions.getFirst().path().equals(version.path())) {

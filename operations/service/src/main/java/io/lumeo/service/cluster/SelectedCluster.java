@@ -8,7 +8,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -33,7 +33,7 @@ public record SelectedCluster(
     ServiceContext context,
     StorageSystem system,
     ClusterAdmin administration,
-    Optional<LocatedSystem> target,
+    Optional<ResolvedStorageSystem> target,
     List<String> commandOptions) {
 
   /// Selects a cluster of a server, which audits each request itself.
@@ -81,7 +81,7 @@ public record SelectedCluster(
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
       throw new StorageSystemException.InvalidArgument(
           "several clusters found; select one with --host: "
-              + String.join(", ", clusters.stream().map(LocatedSystem::prefix).toList()));
+              + String.join(", ", clusters.stream().map(ResolvedStorageSystem::prefix).toList()));
     }
     return located(context, first);
   }
@@ -103,7 +103,7 @@ public record SelectedCluster(
     return located(context, context.locator().locate(address.system()));
   }
 
-  private static SelectedCluster located(LocalServiceContext context, LocatedSystem target)
+  private static SelectedCluster located(LocalServiceContext context, ResolvedStorageSystem target)
       throws StorageSystemException, IOException {
     return new SelectedCluster(
         context,

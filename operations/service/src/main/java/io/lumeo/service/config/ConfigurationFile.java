@@ -6,9 +6,9 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,8 +42,8 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     if (named != null || pool.isEmpty()) {
       return of(named, environment);
     }
-    var found = PoolConfiguration.find(pool.get(), null, environment);
-    return found.isPresent() ? found.get() : PoolConfiguration.initial(pool.get());
+    var found = PoolConfigFiles.find(pool.get(), null, environment);
+    return found.isPresent() ? found.get() : PoolConfigFiles.initial(pool.get());
   }
 
   /// The pool directory that these options select, if any.
@@ -69,7 +69,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
                     .map(Path::of)
                     .orElse(environment.defaultConfiguration()));
     if (file.pool().isPresent() && Files.exists(file.path)) {
-      PoolConfiguration.relocateIfMoved(file.pool().get());
+      PoolConfigFiles.relocateIfMoved(file.pool().get());
     }
     return file;
   }
@@ -77,7 +77,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The directory of the pool whose own configuration this is.
   private Optional<Path> pool() {
     return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
-        .filter(dir -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.containsPool(dir));
+        .filter(dir -> path.endsWith(PoolConfigFiles.FILE) && PoolDirectoryLocator.containsPool(dir));
   }
 
   /// Reads the configuration. Returns empty if it is given as `none` or the default file does not
@@ -139,7 +139,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// Parses sources as if they were this configuration's files.
   ///
   /// @throws StorageException.InvalidArgument if they are invalid
-  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
+  public Configuration parse(List<ConfigSourceFile> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) -> throw invalid(errors);
@@ -165,11 +165,11 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The contents of all its files.
   ///
   /// @throws IOException if they cannot be read
-  public List<ConfigFileText> sources() throws IOException {
+  public List<ConfigSourceFile> sources() throws IOException {
     return isUnwritten
         ? List.of(
-            new ConfigFileText(
-                PoolConfiguration.FILE, PoolConfiguration.initialText(pool().orElseThrow())))
+            new ConfigSourceFile(
+                PoolConfigFiles.FILE, PoolConfigFiles.initialText(pool().orElseThrow())))
         : directory().read();
   }
 
@@ -178,7 +178,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// @throws IOException if it cannot be written
   public ConfigurationFile ensureWritten() throws IOException {
     if (isUnwritten) {
-      PoolConfiguration.prepare(pool().orElseThrow());
+      PoolConfigFiles.prepare(pool().orElseThrow());
     }
     return new ConfigurationFile(path);
   }

@@ -5,7 +5,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the configuration that covers a system, and the entry of the system in it.
-public record ConfigurationLocator(ProcessEnvironment environment, SystemSelector selector) {
+public record ConfigurationLocator(ProcessEnvironment environment, StorageSystemSelector selector) {
 
   /// The configuration that lists the SYSTEM of an address.
   ///
@@ -66,7 +66,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     return !system.isEmpty() && StorageAddress.directoryOf(system).isEmpty();
   }
 
-  /// As in `SystemLocator`, the default configuration takes precedence over a pool's.
+  /// As in `StorageSystemLocator`, the default configuration takes precedence over a pool's.
   private @Nullable Path namedFile(String system) throws IOException {
     var named = selector.configuration();
     if (!isHostName(system)) {
@@ -87,7 +87,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   private static HostSettings host(String system, Optional<Path> pool, Configuration configuration)
       throws IOException {
     if (!isHostName(system) && pool.isPresent()) {
-      return PoolConfiguration.requireHost(configuration, pool.get());
+      return PoolConfigFiles.requireHost(configuration, pool.get());
     }
     var name = isHostName(system) ? system : null;
     var resolved = HostResolver.settings(name, configuration.hosts());

@@ -7,7 +7,7 @@ import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
@@ -144,11 +144,11 @@ public record ConfigurationService(ServiceContext context) {
     return context.configurationStore("");
   }
 
-  private static ConfigurationView view(List<ConfigFileText> sources, int version) {
+  private static ConfigurationView view(List<ConfigSourceFile> sources, int version) {
     return new ConfigurationView(sources.getFirst().text(), version, errors(sources));
   }
 
-  private static List<ConfigError> errors(List<ConfigFileText> sources) {
+  private static List<ConfigError> errors(List<ConfigSourceFile> sources) {
     // A request is interrupted at its deadline.
     return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
       case ConfigParseResult.Valid _ -> List.of();
@@ -157,9 +157,9 @@ public record ConfigurationService(ServiceContext context) {
   }
 
   /// The files with another main one.
-  private List<ConfigFileText> withMainFile(String text) throws IOException {
+  private List<ConfigSourceFile> withMainFile(String text) throws IOException {
     var sources = new ArrayList<>(store().sources());
-    sources.set(0, new ConfigFileText(sources.getFirst().file(), text));
+    sources.set(0, new ConfigSourceFile(sources.getFirst().file(), text));
     return sources;
   }
 
@@ -178,7 +178,7 @@ public record ConfigurationService(ServiceContext context) {
             .withInstruction("create the first version with '{command}'"));
   }
 
-  static List<ConfigFileText> sources(ConfigurationHistory history, int number)
+  static List<ConfigSourceFile> sources(ConfigurationHistory history, int number)
       throws StorageException {
     return history
         .sources(number)

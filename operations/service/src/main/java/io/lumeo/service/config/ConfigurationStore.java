@@ -5,7 +5,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,12 +25,12 @@ public interface ConfigurationStore {
   /// The files as they are now, the main one first.
   ///
   /// @throws IOException if they cannot be read
-  List<ConfigFileText> sources() throws IOException;
+  List<ConfigSourceFile> sources() throws IOException;
 
   /// Parses sources as if they were these files.
   ///
   /// @throws StorageException.InvalidArgument if the sources have errors
-  Configuration parse(List<ConfigFileText> sources) throws StorageException;
+  Configuration parse(List<ConfigSourceFile> sources) throws StorageException;
 
   /// Returns an editor for the current files.
   ///
@@ -41,13 +41,13 @@ public interface ConfigurationStore {
   ///
   /// @throws StorageSystemException if a file cannot be replaced
   /// @throws IOException if the files are inaccessible
-  void checkWritable(List<ConfigFileText> sources) throws StorageSystemException, IOException;
+  void checkWritable(List<ConfigSourceFile> sources) throws StorageSystemException, IOException;
 
   /// Writes and activates other files. Nothing is written if they have errors.
   ///
   /// @param before the files that `sources` were derived from
   /// @throws IOException if the new configuration is invalid or cannot be written or activated
-  Version replace(List<ConfigFileText> before, List<ConfigFileText> sources, String reason)
+  Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException;
 
   /// Activates an earlier version as a new one.

@@ -10,7 +10,7 @@ import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.StateDatabase;
@@ -42,12 +42,12 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public List<ConfigFileText> sources() throws IOException {
+  public List<ConfigSourceFile> sources() throws IOException {
     return current().sources();
   }
 
   @Override
-  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
+  public Configuration parse(List<ConfigSourceFile> sources) throws StorageException {
     return file.parse(sources);
   }
 
@@ -58,7 +58,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   }
 
   @Override
-  public void checkWritable(List<ConfigFileText> sources)
+  public void checkWritable(List<ConfigSourceFile> sources)
       throws StorageSystemException, IOException {
     if (!current().isUnwritten()) {
       current().directory().checkReplaceable(sources);
@@ -73,14 +73,14 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// The active version, if it consists of exactly these sources.
   ///
   /// @throws IOException if the sources are invalid or the history cannot be read
-  public Optional<Version> latestIfSame(List<ConfigFileText> sources) throws IOException {
+  public Optional<Version> latestIfSame(List<ConfigSourceFile> sources) throws IOException {
     return environment
         .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
         .flatMap(version -> version);
   }
 
   private static Optional<Version> latestIfSame(
-      StateDatabase database, List<ConfigFileText> sources) {
+      StateDatabase database, List<ConfigSourceFile> sources) {
     var history = ConfigurationHistory.view(database);
     return history.versions().stream()
         .findFirst()
@@ -104,7 +104,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// @param before the files that `sources` were derived from
   /// @throws StorageException.Busy if those were modified concurrently
   @Override
-  public Version replace(List<ConfigFileText> before, List<ConfigFileText> sources, String reason)
+  public Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException {
     var locks = new PoolLockManager(file.parse(sources).state());
     try (var _ = locks.acquire("configuration", file.path().toString())) {
@@ -162,7 +162,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// Signals the agent to reload, and waits up to a minute for the new version to appear in the
   /// history.
   private Version throughAgent(
-      long pid, Configuration configuration, List<ConfigFileText> sources, String reason)
+      long pid, Configuration configuration, List<ConfigSourceFile> sources, String reason)
       throws IOException {
     try (var database = StateDatabase.openShared(environment.stateLocation(configuration))) {
       ConfigurationHistory.open(database, environment.time())

@@ -3,12 +3,12 @@ package io.lumeo.service.inventory;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.StorageSystemSelector;
 import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.health.RemedyTarget;
+import io.lumeo.storage.health.RemedyCommandTarget;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
@@ -32,7 +32,7 @@ public record InventoryService(LocalServiceContext context) {
   ///
   /// @param usageLevels `warning` or `critical` by UUID, for pools that are nearly full
   public record HostInventory(
-      Inventory inventory, Map<String, String> usageLevels, RemedyTarget commands) {}
+      Inventory inventory, Map<String, String> usageLevels, RemedyCommandTarget commands) {}
 
   /// Lists pools.
   ///
@@ -127,7 +127,7 @@ public record InventoryService(LocalServiceContext context) {
   }
 
   /// The location of a system, for a command that may run in another directory.
-  private static String location(LocatedSystem target, SystemSelector options)
+  private static String location(ResolvedStorageSystem target, StorageSystemSelector options)
       throws StorageSystemException, IOException {
     var directory = target.directory();
     if (directory.isPresent()) {
@@ -139,7 +139,7 @@ public record InventoryService(LocalServiceContext context) {
   /// Reads a system while it is kept open.
   @FunctionalInterface
   interface InventoryQuery<T> {
-    T of(LocatedSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
+    T of(ResolvedStorageSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
   }
 
   <T> T read(StorageAddress address, InventoryQuery<T> query)
@@ -147,7 +147,7 @@ public record InventoryService(LocalServiceContext context) {
     return read(context.locator().locate(address.system()), query);
   }
 
-  private <T> T read(LocatedSystem target, InventoryQuery<T> query)
+  private <T> T read(ResolvedStorageSystem target, InventoryQuery<T> query)
       throws StorageSystemException, IOException {
     return context.read(target, (_, names) -> query.of(target, names));
   }

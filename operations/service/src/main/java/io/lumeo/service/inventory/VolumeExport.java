@@ -2,7 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -30,7 +30,7 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
   /// @param location the system's directory, or the options that select it, quoted for a shell
   /// @throws StorageSystemException.Unreachable if no client can reach the volume now
   static VolumeExport of(
-      LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
+      ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
       throws StorageSystemException, IOException {
     var address = volume.attributes().address();
     if (address == null) {
@@ -69,7 +69,7 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
   }
 
   private static StorageSystemException unreachable(
-      LocatedSystem target, VolumeNameResolver names, Volume volume, String location)
+      ResolvedStorageSystem target, VolumeNameResolver names, Volume volume, String location)
       throws StorageSystemException, IOException {
     var name = names.address(volume).quoted();
     var reason = target.missingAddressReason();

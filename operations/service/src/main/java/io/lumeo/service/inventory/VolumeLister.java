@@ -7,7 +7,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.inventory.InventoryService.InventoryListing;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -169,7 +169,7 @@ public final class VolumeLister {
 
   /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
   private static VolumeNameResolver withUsage(
-      LocatedSystem target, VolumeNameResolver outline, Predicate<Volume> wanted)
+      ResolvedStorageSystem target, VolumeNameResolver outline, Predicate<Volume> wanted)
       throws StorageSystemException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
@@ -181,7 +181,7 @@ public final class VolumeLister {
   }
 
   private Map<String, @Nullable Object> fields(
-      LocatedSystem target,
+      ResolvedStorageSystem target,
       VolumeNameResolver names,
       Volume volume,
       UnaryOperator<List<String>> tags)
@@ -232,7 +232,7 @@ public final class VolumeLister {
   }
 
   private Map<String, Count> counts(
-      LocatedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
+      ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
       throws StorageSystemException, IOException {
     var counts = new HashMap<String, Count>();
     for (var pool : inventory.pools()) {
@@ -280,7 +280,7 @@ public final class VolumeLister {
     };
   }
 
-  private Map<String, Count> count(LocatedSystem target, Inventory inventory, List<Volume> volumes)
+  private Map<String, Count> count(ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes)
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressKind.STEPS)) {
@@ -289,7 +289,7 @@ public final class VolumeLister {
     }
   }
 
-  private void saveCounts(LocatedSystem target, Pool pool, ExclusiveSizeCache counts) {
+  private void saveCounts(ResolvedStorageSystem target, Pool pool, ExclusiveSizeCache counts) {
     try {
       target.saveCounts(pool.uuid(), counts);
     } catch (IOException failure) {

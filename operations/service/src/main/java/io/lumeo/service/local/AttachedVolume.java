@@ -3,7 +3,7 @@ package io.lumeo.service.local;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommandRunner;
-import io.lumeo.lvm.LoopDevices;
+import io.lumeo.lvm.LoopDeviceManager;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.CommandFailed;
@@ -71,7 +71,7 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Retries `losetup` until the file appears.
   private String awaitDevice(@Nullable Integer sectorBytes) throws StorageSystemException {
-    var attach = LoopDevices.attach(disk(directory), sectorBytes);
+    var attach = LoopDeviceManager.attach(disk(directory), sectorBytes);
     long end = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       var result = host.run(attach);

@@ -3,7 +3,7 @@ package io.lumeo.service.local;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.BlockDeviceMapping;
 import io.lumeo.agent.InstallationId;
-import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.InstrumentedCommandRunner;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.block.StorageException;
@@ -16,11 +16,11 @@ import io.lumeo.configuration.settings.HostSettings.LocalLvm;
 import io.lumeo.configuration.settings.HostSettings.LumeoPool;
 import io.lumeo.configuration.settings.HostSettings.RemoteLvm;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.lvm.VolumeDeviceReader;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NbdOverlayInspector;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.StorageSystem;
@@ -262,7 +262,7 @@ public final class HostResolver {
       CommandRunner commands,
       Path state)
       throws StorageSystemException {
-    var instrumented = new InstrumentedCommands(commands, environment.time());
+    var instrumented = new InstrumentedCommandRunner(commands, environment.time());
     var inspector =
         new MultiHostVolumeInspector(
             NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient),
@@ -275,7 +275,7 @@ public final class HostResolver {
   }
 
   private ManagedHost pool(HostSettings settings, Path pool, CommandRunner commands, Path state) {
-    var instrumented = new InstrumentedCommands(commands, environment.time());
+    var instrumented = new InstrumentedCommandRunner(commands, environment.time());
     var inspector =
         new OwnerWarningInspector(
             pool, NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient));
@@ -288,7 +288,7 @@ public final class HostResolver {
             .<StorageSystem>map(access ->
                 new PoolStorageSystem(
                     name, access, new NbdOverlayInspector(inspector), state, time, random))
-            .orElseGet(() -> new DirectoryPoolSystem(name, pool, inspector, state, time, random));
+            .orElseGet(() -> new DirectoryPoolStorageSystem(name, pool, inspector, state, time, random));
     return new ManagedHost(settings, system, instrumented);
   }
 
@@ -301,9 +301,9 @@ public final class HostResolver {
       Path state,
       LvmDriverConfig rules) {
     boolean throughHelper = commands instanceof RootHelperClient;
-    var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
+    var instrumented = new InstrumentedCommandRunner(commands, deadline, environment.time());
     var system =
-        new LvmSystem(
+        new LvmStorageSystem(
             settings.name(),
             instrumented,
             state,

@@ -12,13 +12,13 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.SystemHandle;
+import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.ConfigurationLocator;
 import io.lumeo.service.config.FileConfigurationStore;
-import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.state.StateException;
+import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.state.StateDatabaseException;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -35,10 +35,10 @@ import java.util.random.RandomGenerator;
 /// The service context of a process without its own agent, such as a command or plug-in. It opens
 /// systems, the state database and the audit log on demand, even while an agent is running.
 public record LocalServiceContext(
-    ProcessEnvironment environment, SystemSelector selector, UserInteraction requester)
+    ProcessEnvironment environment, StorageSystemSelector selector, UserInteraction requester)
     implements ServiceContext {
-  public SystemLocator locator() {
-    return new SystemLocator(environment, selector);
+  public StorageSystemLocator locator() {
+    return new StorageSystemLocator(environment, selector);
   }
 
   public ConfigurationLocator configurations() {
@@ -68,10 +68,10 @@ public record LocalServiceContext(
   }
 
   @Override
-  public SystemHandle open(String system) throws StorageSystemException, IOException {
+  public StorageSystemHandle open(String system) throws StorageSystemException, IOException {
     var located = locator().locate(system);
     var opened = located.open();
-    return new SystemHandle(opened.setup(), opened.configuration(), located::names);
+    return new StorageSystemHandle(opened.setup(), opened.configuration(), located::names);
   }
 
   @Override
@@ -104,10 +104,10 @@ public record LocalServiceContext(
     if (selector.host().isPresent() || pool.isEmpty()) {
       return HostResolver.selectByName(selector.host().orElse(null), configuration.hosts());
     }
-    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
+    var own = pool.get().resolve(PoolConfigFiles.FILE).toAbsolutePath().normalize();
     return own.equals(file().path().toAbsolutePath().normalize())
         ? configuration.hosts()
-        : List.of(PoolConfiguration.requireHost(configuration, pool.get()));
+        : List.of(PoolConfigFiles.requireHost(configuration, pool.get()));
   }
 
   @Override
@@ -120,7 +120,7 @@ public record LocalServiceContext(
   ///
   /// @throws StorageSystemException if the system cannot be read or the object does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public <T> T read(LocatedSystem system, SystemQuery<T> query)
+  public <T> T read(ResolvedStorageSystem system, SystemQuery<T> query)
       throws StorageSystemException, IOException {
     try (var _ = system.reader().keepOpen()) {
       var names = system.names(system.reader().basicInventory());
@@ -141,7 +141,7 @@ public record LocalServiceContext(
   public <T> HostResults<T> collectFromHosts(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
       throws StorageSystemException, IOException {
-    var polls = HostPoll.all(open(configuration, hosts(configuration)), time());
+    var polls = HostPollResult.all(open(configuration, hosts(configuration)), time());
     var all = new ArrayList<T>();
     try (var samples = environment.openState(configuration, "samples").orElse(null)) {
       for (var poll : polls) {
@@ -157,7 +157,7 @@ public record LocalServiceContext(
         }
       }
     }
-    return HostPoll.results(all, polls);
+    return HostPollResult.results(all, polls);
   }
 
   @Override
@@ -211,7 +211,7 @@ public record LocalServiceContext(
   public boolean isAgentRunning(Configuration configuration) throws IOException {
     try {
       return hasAgent(configuration);
-    } catch (StateException _) {
+    } catch (StateDatabaseException _) {
       return true; // the state was just read, so this means an agent on another machine has it
     }
   }
@@ -232,7 +232,7 @@ public record LocalServiceContext(
     if (directory.isPresent()) {
       var read = ConfigurationFile.select(selector.configuration(), directory, environment).read();
       return new HostInConfiguration(
-          read, PoolConfiguration.requireHost(read, directory.get()).name());
+          read, PoolConfigFiles.requireHost(read, directory.get()).name());
     }
     var found = locator().locate(system).configured();
     if (!found.isListed()) {

@@ -7,18 +7,18 @@ import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.SecretRegistry;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.RedactedSecretRegistry;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.change.PendingChange;
+import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.service.StateSession;
+import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
@@ -37,7 +37,7 @@ import java.util.function.BooleanSupplier;
 
 /// The state database and audit log, opened to run the agent's operations manually. If an agent is
 /// running, the session appends to its state.
-public final class LocalStateSession implements ChangeService.OpenRecorder, StateSession {
+public final class LocalStateSession implements ChangeService.OpenRecorder, StateDatabaseSession {
   /// The resources to close, newest first.
   private final Deque<Closeable> resources = new ArrayDeque<>();
 
@@ -47,7 +47,7 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   private final StateDatabase database;
   private final AuditLog audit;
   private final ChangeRecorder recorder;
-  private final RunHistory runs;
+  private final JobRunHistory runs;
   private final ChangeService changes;
 
   private LocalStateSession(
@@ -63,7 +63,7 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
       isAgentRunning = StateDatabase.ownerPid(location).isPresent();
       database = isAgentRunning ? StateDatabase.openShared(location) : StateDatabase.open(location);
       resources.push(database::close);
-      var secrets = new SecretRegistry(environment.secrets()); // redacted as the agent would
+      var secrets = new RedactedSecretRegistry(environment.secrets()); // redacted as the agent would
       secrets.register(configuration);
       audit =
           AuditLog.open(
@@ -75,7 +75,7 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
               SecretRedactor.of(secrets::texts));
       resources.push(audit::close);
       recorder = ChangeRecorder.open(audit, database).requestedBy(environment.actor());
-      runs = RunHistory.open(database);
+      runs = JobRunHistory.open(database);
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
@@ -138,19 +138,19 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
 
   /// The context of a run that needs no forecasts, reports no problems and is not stopped.
   @Override
-  public RunContext runContext(ManagedHost host) {
+  public JobRunContext runContext(ManagedHost host) {
     return runContext(host, ForecastSource.none(), () -> false);
   }
 
   @Override
-  public RunContext runContext(ManagedHost host, Inventory inventory) {
+  public JobRunContext runContext(ManagedHost host, Inventory inventory) {
     return runContext(host, forecasts(host, inventory, environment.time().instant()), () -> false);
   }
 
   /// The context of a run that reports no problems.
-  public RunContext runContext(
+  public JobRunContext runContext(
       ManagedHost host, ForecastSource forecasts, BooleanSupplier stopping) {
-    return new RunContext(host, state(ProblemStore.view(database)), forecasts, stopping);
+    return new JobRunContext(host, state(ProblemStore.view(database)), forecasts, stopping);
   }
 
   /// The state as a run sees it.
@@ -172,8 +172,8 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
   /// Records the intent of a change.
   ///
   /// @throws IOException if the audit log cannot be written
-  public PendingChange begin(AuditEntry change) throws IOException {
-    return PendingChange.begin(audit, change);
+  public PendingAuditedChange begin(AuditEntry change) throws IOException {
+    return PendingAuditedChange.begin(audit, change);
   }
 
   /// Opens the problem store. A running agent caches problems and must be their only writer, so

@@ -2,23 +2,23 @@ package io.lumeo.service.local;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import org.jspecify.annotations.Nullable;
 
 /// Inspects volumes on this host or on a host that a driver specifies.
-record MultiHostVolumeInspector(VolumeInspector local, HostConnector connections)
-    implements VolumeInspector {
+record MultiHostVolumeInspector(VolumeFileSystemInspector local, HostConnector connections)
+    implements VolumeFileSystemInspector {
   @Override
-  public InspectionReport inspect(
-      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(
+      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     return local.inspect(inspection, address, request, progress);
   }
 
   @Override
-  public VolumeInspector forHost(@Nullable String destination, boolean sudo)
+  public VolumeFileSystemInspector forHost(@Nullable String destination, boolean sudo)
       throws StorageSystemException {
     return NbdVolumeInspector.create(
         destination == null ? connections.local(sudo) : connections.ssh(destination, sudo), false);

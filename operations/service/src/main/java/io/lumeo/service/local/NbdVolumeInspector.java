@@ -2,13 +2,13 @@ package io.lumeo.service.local;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.DeviceInspector;
+import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.LvmDriverConfig;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Path;
 
 /// Attaches NBD volumes as block devices of this host to inspect them.
@@ -16,7 +16,7 @@ import java.nio.file.Path;
 /// @param directory of inspections: each has a directory for its mounts there, and one for its
 ///   device
 public record NbdVolumeInspector(HostCommandRunner host, Path directory)
-    implements VolumeInspector {
+    implements VolumeFileSystemInspector {
 
   /// Creates an inspector that runs these commands.
   ///
@@ -27,8 +27,8 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory)
   }
 
   @Override
-  public InspectionReport inspect(
-      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(
+      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     try (var volume =
         AttachedVolume.attach(host, deviceDirectory(inspection), address, request.sectorBytes())) {
@@ -42,8 +42,8 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory)
     AttachedVolume.removeLeftover(host, deviceDirectory(inspection));
   }
 
-  private DeviceInspector deviceInspection(String inspection) {
-    return new DeviceInspector(host, directory.resolve(inspection));
+  private DeviceFileSystemInspector deviceInspection(String inspection) {
+    return new DeviceFileSystemInspector(host, directory.resolve(inspection));
   }
 
   private Path deviceDirectory(String inspection) {

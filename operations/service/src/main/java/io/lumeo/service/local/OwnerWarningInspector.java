@@ -3,9 +3,9 @@ package io.lumeo.service.local;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 /// prompt: the configuration lists the pool, and inspections run unattended.
 ///
 /// @param pool the pool directory
-record OwnerWarningInspector(Path pool, VolumeInspector inspector, Consumer<String> warn)
-    implements VolumeInspector {
+record OwnerWarningInspector(Path pool, VolumeFileSystemInspector inspector, Consumer<String> warn)
+    implements VolumeFileSystemInspector {
   /// Creates an inspector that warns in the log. Logging is initialized lazily.
-  OwnerWarningInspector(Path pool, VolumeInspector inspector) {
+  OwnerWarningInspector(Path pool, VolumeFileSystemInspector inspector) {
     this(
         pool,
         inspector,
@@ -27,8 +27,8 @@ record OwnerWarningInspector(Path pool, VolumeInspector inspector, Consumer<Stri
   }
 
   @Override
-  public InspectionReport inspect(
-      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(
+      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     try (var directory = TrustedDirectory.open(pool)) {
       directory

@@ -26,7 +26,7 @@ public record PoolLocation(Path directory, PoolPaths paths) {
   /// @throws IOException if the directory belongs to a cluster
   public void rejectCluster() throws IOException {
     if (isDirectory()) {
-      PoolDirectories.rejectCluster(directory());
+      PoolDirectoryLocator.rejectCluster(directory());
     }
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.SecretReader;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateException;
-import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateDatabaseException;
+import io.lumeo.state.StateDatabaseLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,10 +59,10 @@ public record ProcessEnvironment(
         .apply("LUMEO_DIR")
         .map(Path::of)
         .or(() ->
-            environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectories::poolIn));
+            environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectoryLocator::poolIn));
   }
 
-  /// The reason why [#poolDirectory] is [untrusted][PoolDirectories#untrustedReason], if it is.
+  /// The reason why [#poolDirectory] is [untrusted][PoolDirectoryLocator#untrustedReason], if it is.
   ///
   /// @throws IOException if its owner cannot be read
   public Optional<String> untrustedPoolReason() throws IOException {
@@ -70,7 +70,7 @@ public record ProcessEnvironment(
     if (directory.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
       return Optional.empty();
     }
-    return PoolDirectories.untrustedReason(directory.get(), environment.apply("SUDO_UID"));
+    return PoolDirectoryLocator.untrustedReason(directory.get(), environment.apply("SUDO_UID"));
   }
 
   /// The secrets that a configuration names by variables.
@@ -79,7 +79,7 @@ public record ProcessEnvironment(
   }
 
   /// The location of a configuration's state database.
-  public StateLocation stateLocation(Configuration configuration) {
+  public StateDatabaseLocation stateLocation(Configuration configuration) {
     return configuration.stateLocation(secrets());
   }
 
@@ -112,13 +112,13 @@ public record ProcessEnvironment(
   /// Opens the state database, concurrently with any agent, if it has the component's tables.
   ///
   /// @param component such as `runs`
-  /// @throws StateException if the database cannot be opened
+  /// @throws StateDatabaseException if the database cannot be opened
   public Optional<StateDatabase> openState(Configuration configuration, String component)
-      throws StateException {
+      throws StateDatabaseException {
     try {
       Agent.reserveOf(configuration).release(); // SQLite needs free space even to read
     } catch (IOException e) {
-      throw new StateException(
+      throw new StateDatabaseException(
           "the disk is full and the reserved space cannot be released: " + e.getMessage(), e);
     }
     var database = StateDatabase.openIfExists(stateLocation(configuration));

@@ -2,7 +2,7 @@ package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.alerts.AlertNotification;
-import io.lumeo.alerts.channel.DeliveryAttempt;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.ConfigurationHistory.Version;
@@ -48,7 +48,7 @@ public record AlertService(LocalServiceContext context) {
 
   /// The result of sending a test message.
   public record ChannelTestResult(String channel, String result, String reason) {
-    static ChannelTestResult of(DeliveryAttempt delivery) {
+    static ChannelTestResult of(NotificationDeliveryAttempt delivery) {
       return new ChannelTestResult(
           delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
     }

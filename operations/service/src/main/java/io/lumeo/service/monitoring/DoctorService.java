@@ -10,7 +10,7 @@ import io.lumeo.problem.Severity;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -73,7 +73,7 @@ public record DoctorService(LocalServiceContext context) {
     return new DoctorResult(
         merge(examinations),
         examined,
-        all.stream().map(LocatedSystem::name).filter(one -> !examined.contains(one)).toList(),
+        all.stream().map(ResolvedStorageSystem::name).filter(one -> !examined.contains(one)).toList(),
         first);
   }
 
@@ -85,7 +85,7 @@ public record DoctorService(LocalServiceContext context) {
         all.stream().flatMap(one -> one.gauges().stream()).toList());
   }
 
-  private HealthCheckReport examine(LocatedSystem target)
+  private HealthCheckReport examine(ResolvedStorageSystem target)
       throws StorageSystemException, IOException {
     var located = target.configured();
     var host = located.setup();

@@ -4,7 +4,7 @@ import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.forecasts.CapacityKind;
-import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.OverProvisioningRatio;
 import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.trend.ForecastMethod;
@@ -41,13 +41,13 @@ public record ForecastRow(
   /// @param description a one-sentence summary
   public record ProvisioningRatios(
       double ratio, double ratioWithSnapshots, double ratioOfReachable, String description) {
-    static ProvisioningRatios of(OverProvisioning ratios) {
+    static ProvisioningRatios of(OverProvisioningRatio ratios) {
       return new ProvisioningRatios(
           ratios.ratio(), ratios.ratioWithSnapshots(), ratios.ratioOfReachable(), ratios.text());
     }
   }
 
-  static ForecastRow of(SystemForecast host, UsageForecast usage, boolean withRemedies) {
+  static ForecastRow of(StorageSystemForecast host, UsageForecast usage, boolean withRemedies) {
     var forecast = usage.outlook() instanceof SeriesForecast any ? any : null;
     var ratios = host.outlook().provisioning().get(usage.uuid());
     return new ForecastRow(
@@ -66,7 +66,7 @@ public record ForecastRow(
             : List.of());
   }
 
-  private static @Nullable String help(SystemForecast host, UsageForecast usage) {
+  private static @Nullable String help(StorageSystemForecast host, UsageForecast usage) {
     return usage.averted() || usage.resource().used() != SeriesMetric.DATA_USED
         ? null
         : host.inventory()

@@ -3,7 +3,7 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
-import io.lumeo.agent.monitoring.IoDemand;
+import io.lumeo.agent.monitoring.IoUtilization;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
@@ -11,10 +11,10 @@ import io.lumeo.forecasts.CapacityRequirement;
 import io.lumeo.forecasts.LimitCrossingEstimate;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
-import io.lumeo.service.local.HostPoll;
+import io.lumeo.service.local.HostPollResult;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.local.LocatedSystem.ConfiguredSystem;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.service.local.ResolvedStorageSystem.ConfiguredSystem;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -51,7 +51,7 @@ public final class ForecastService implements AutoCloseable {
 
   private final LocalServiceContext context;
   private final @Nullable StorageAddress address;
-  private final List<SystemForecast> polled = new ArrayList<>();
+  private final List<StorageSystemForecast> polled = new ArrayList<>();
 
   /// The state databases that are open, by their directories.
   private final Map<Path, Optional<StateDatabase>> samples = new HashMap<>();
@@ -77,7 +77,7 @@ public final class ForecastService implements AutoCloseable {
     if (address != null && !address.path().isEmpty()) {
       object = uuid(polled.getFirst().names(), address);
     }
-    return HostPoll.results(polled.stream().map(SystemForecast::inventory).toList(), polls);
+    return HostPollResult.results(polled.stream().map(StorageSystemForecast::inventory).toList(), polls);
   }
 
   /// A sentence for each volume whose load approaches its measured limit.
@@ -211,16 +211,16 @@ public final class ForecastService implements AutoCloseable {
   ///
   /// @return the polls that count, without failures of unconfigured systems: this host may have no
   ///   LVM
-  private List<HostPoll> forecast(List<LocatedSystem> systems, List<SystemForecast> hosts)
+  private List<HostPollResult> forecast(List<ResolvedStorageSystem> systems, List<StorageSystemForecast> hosts)
       throws StorageSystemException, IOException {
     var configured = new ArrayList<ConfiguredSystem>();
     for (var system : systems) {
       configured.add(system.open());
     }
     var setups = configured.stream().map(ConfiguredSystem::setup).toList();
-    var polls = HostPoll.all(setups, context.environment().time());
+    var polls = HostPollResult.all(setups, context.environment().time());
     boolean allFailed = polls.stream().allMatch(poll -> poll.failure() != null);
-    var counted = new ArrayList<HostPoll>();
+    var counted = new ArrayList<HostPollResult>();
     for (int i = 0; i < systems.size(); i++) {
       var system = systems.get(i);
       var setup = setups.get(i);
@@ -237,8 +237,8 @@ public final class ForecastService implements AutoCloseable {
     return counted;
   }
 
-  private SystemForecast forecast(
-      LocatedSystem system, PollResult.Success poll, Optional<Configuration> configuration)
+  private StorageSystemForecast forecast(
+      ResolvedStorageSystem system, PollResult.Success poll, Optional<Configuration> configuration)
       throws StorageSystemException, IOException {
     var database = Optional.<StateDatabase>empty();
     if (configuration.isPresent()) {
@@ -248,7 +248,7 @@ public final class ForecastService implements AutoCloseable {
       }
       database = samples.getOrDefault(state, database);
     }
-    return SystemForecast.of(
+    return StorageSystemForecast.of(
         system.names(poll.inventory()),
         poll,
         configuration,
@@ -270,7 +270,7 @@ public final class ForecastService implements AutoCloseable {
     throw unknown(address);
   }
 
-  private static List<SystemForecast> measured(List<SystemForecast> hosts) throws StorageException {
+  private static List<StorageSystemForecast> measured(List<StorageSystemForecast> hosts) throws StorageException {
     var measured = hosts.stream().filter(host -> host.history().isPresent()).toList();
     if (measured.isEmpty()) {
       throw new StorageException.NotFound(
@@ -284,7 +284,7 @@ public final class ForecastService implements AutoCloseable {
   }
 
   /// The forecast of one resource, with its system.
-  private record ResourceForecast(SystemForecast host, UsageForecast usage) {
+  private record ResourceForecast(StorageSystemForecast host, UsageForecast usage) {
     static final Comparator<ResourceForecast> SOONEST_FIRST =
         Comparator.comparing((ResourceForecast resource) -> orNever(resource.when().likely()))
             .thenComparing(resource -> orNever(resource.when().early()))
@@ -322,7 +322,7 @@ public final class ForecastService implements AutoCloseable {
         RemedyAction.FORECAST.of().withInstruction("list all forecasts with '{command}'"));
   }
 
-  private List<IoDemand> demands(SystemForecast host) {
+  private List<IoUtilization> demands(StorageSystemForecast host) {
     var now = context.now();
     return host.history()
         .map(history -> history.demands(host.inventory().system(), now))

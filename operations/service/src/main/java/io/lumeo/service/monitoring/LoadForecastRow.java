@@ -1,6 +1,6 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.monitoring.IoDemand;
+import io.lumeo.agent.monitoring.IoUtilization;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ public record LoadForecastRow(
     @Nullable Instant late,
     String confidence) {
 
-  static LoadForecastRow of(String host, String object, IoDemand demand) {
+  static LoadForecastRow of(String host, String object, IoUtilization demand) {
     var when = demand.reachesLimit();
     return new LoadForecastRow(
         host,

@@ -9,9 +9,9 @@ import io.lumeo.configuration.settings.ReportSettings.Content;
 import io.lumeo.configuration.settings.ReportSettings.Format;
 import io.lumeo.configuration.settings.ScheduleSettings;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.reports.HtmlReport;
-import io.lumeo.reports.MarkdownReport;
-import io.lumeo.service.local.HostPoll;
+import io.lumeo.reports.HtmlReportRenderer;
+import io.lumeo.reports.MarkdownReportRenderer;
+import io.lumeo.service.local.HostPollResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -51,7 +51,7 @@ public record ReportService(LocalServiceContext context) {
     }
     try (var database = state.get()) {
       var hosts = context.open(read, read.hosts());
-      var polls = HostPoll.all(hosts, environment.time()).stream().map(HostPoll::result).toList();
+      var polls = HostPollResult.all(hosts, environment.time()).stream().map(HostPollResult::result).toList();
       var data =
           new OnDemandMonitoring(read, database, polls).report(settings, period, context.now());
       if (!context.isAgentRunning(read)) {
@@ -61,7 +61,7 @@ public record ReportService(LocalServiceContext context) {
                 .formatted(RemedyAction.DIAGNOSE.of().command()));
       }
       boolean asHtml = html || settings.format() == Format.HTML;
-      return asHtml ? HtmlReport.render(data) : MarkdownReport.render(data);
+      return asHtml ? HtmlReportRenderer.render(data) : MarkdownReportRenderer.render(data);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.common.text.YamlWriter;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ record SilenceFile(List<List<String>> silences) {
   private static final Pattern SELECTS = Pattern.compile("(host|object|rule): .*");
 
   /// Parses the file from a configuration's sources; empty if it does not exist.
-  static SilenceFile in(List<ConfigFileText> sources) {
+  static SilenceFile in(List<ConfigSourceFile> sources) {
     return new SilenceFile(
         sources.stream()
             .filter(source -> source.file().equals(NAME))
@@ -62,11 +62,11 @@ record SilenceFile(List<List<String>> silences) {
   }
 
   /// The configuration with this file in place of the one it had.
-  List<ConfigFileText> replacedIn(List<ConfigFileText> sources) {
+  List<ConfigSourceFile> replacedIn(List<ConfigSourceFile> sources) {
     var all = new ArrayList<>(sources);
     all.removeIf(source -> source.file().equals(NAME));
     if (!silences.isEmpty()) {
-      all.add(new ConfigFileText(NAME, text()));
+      all.add(new ConfigSourceFile(NAME, text()));
     }
     return all;
   }

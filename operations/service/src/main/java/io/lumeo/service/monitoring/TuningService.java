@@ -7,11 +7,11 @@ import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.ProgressKind;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.state.StateDatabaseLocation;
+import io.lumeo.state.StateDatabaseLocation.SqliteFile;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.tuning.BenchmarkLimits;
-import io.lumeo.tuning.ScratchLocation;
+import io.lumeo.tuning.BenchmarkScratchLocation;
 import io.lumeo.tuning.StorageTuner;
 import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.Optional;
 
 /// Benchmarks configuration choices on scratch volumes, after confirmation, and stores the results.
 public record TuningService(
-    LocalServiceContext context, ScratchLocation place, BenchmarkLimits effort) {
+    LocalServiceContext context, BenchmarkScratchLocation place, BenchmarkLimits effort) {
   /// Compares thin pools with these chunk sizes in bytes.
   ///
   /// @throws StorageSystemException if the benchmark fails
@@ -83,7 +83,7 @@ public record TuningService(
   }
 
   /// Locates the state database. No agent may be running, since it would distort the results.
-  private StateLocation baseline(Path directory, Optional<Configuration> configuration)
+  private StateDatabaseLocation baseline(Path directory, Optional<Configuration> configuration)
       throws IOException {
     var place =
         configuration

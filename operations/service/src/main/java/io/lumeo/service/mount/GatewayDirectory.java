@@ -4,8 +4,8 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.service.client.RunningServer;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -25,8 +25,8 @@ record GatewayDirectory(Path directory) {
   static Optional<GatewayDirectory> at(Path directory) {
     boolean isOfNode =
         Files.isDirectory(directory.resolve("certificates"))
-            && !PoolDirectories.containsPool(directory);
-    return isOfNode || PoolDirectories.containsCluster(directory)
+            && !PoolDirectoryLocator.containsPool(directory);
+    return isOfNode || PoolDirectoryLocator.containsCluster(directory)
         ? Optional.of(new GatewayDirectory(directory))
         : Optional.empty();
   }
@@ -35,12 +35,12 @@ record GatewayDirectory(Path directory) {
   /// used.
   boolean hasCredentials() throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
-      return PoolDirectories.containsCluster(directory) && trusted.foreignOwner().isEmpty();
+      return PoolDirectoryLocator.containsCluster(directory) && trusted.foreignOwner().isEmpty();
     }
   }
 
   Path socket() throws StorageException {
-    var socket = directory.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
+    var socket = directory.resolve(RunningServerInfo.SOCKET).toAbsolutePath().normalize();
     if (!Files.exists(socket)) {
       throw new StorageException.Failed(
           ("no gateway is listening on %s; start one and specify its 'data_dir' with --dir"

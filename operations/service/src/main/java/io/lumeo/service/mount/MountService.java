@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import io.lumeo.block.StorageException;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.local.LocalServiceContext;
-import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -86,7 +86,7 @@ public record MountService(LocalServiceContext context) {
       return named.get();
     }
     return system.isEmpty()
-        ? PoolDirectories.defaultDirectory(context.environment().variables())
+        ? PoolDirectoryLocator.defaultDirectory(context.environment().variables())
         : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
   }
 

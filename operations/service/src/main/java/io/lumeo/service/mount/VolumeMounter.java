@@ -7,7 +7,7 @@ import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.FileSystemInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -126,7 +126,7 @@ final class VolumeMounter {
 
   private String serverSocket() throws IOException {
     var server =
-        RunningServer.find(directory)
+        RunningServerInfo.find(directory)
             .orElseThrow(() ->
                 new StorageException.Failed(
                     "no server is running for %s".formatted(directory),

@@ -2,7 +2,7 @@ package io.lumeo.service.policy;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -15,7 +15,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.LocalStateSession;
-import io.lumeo.service.local.LocatedSystem.ConfiguredSystem;
+import io.lumeo.service.local.ResolvedStorageSystem.ConfiguredSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
@@ -44,7 +44,7 @@ public record MaintenanceService(LocalServiceContext context) {
                 var inventory = host.system().inventory();
                 var now = context.now();
                 var forecasts = session.forecasts(host, inventory, now);
-                var growth = new AutoExtendRun(new RunContext(host, state, forecasts, () -> false));
+                var growth = new AutoExtendRun(new JobRunContext(host, state, forecasts, () -> false));
                 return OperationResult.of(host.name(), growth.run(inventory));
               });
     }

@@ -1,12 +1,12 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.runs.CopyStatus;
+import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
-import io.lumeo.configuration.settings.VerificationSettings;
+import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.SizeOrPercent;
 import java.time.temporal.ChronoUnit;
@@ -60,7 +60,7 @@ final class PolicyFormatter {
   }
 
   /// `30 4 * * 0 UTC, 1 sentinels`.
-  static String verification(VerificationSettings settings) {
+  static String verification(SnapshotVerificationSettings settings) {
     return "%s %s, %d sentinels%s"
         .formatted(
             settings.timetable().schedule(),
@@ -70,7 +70,7 @@ final class PolicyFormatter {
   }
 
   /// `backup vg1/copies: alpha up to 2026-03-01T12:00:00Z`, one for each host that has copies.
-  static List<String> copies(PolicySettings policy, List<CopyStatus> statuses) {
+  static List<String> copies(PolicySettings policy, List<SnapshotCopyStatus> statuses) {
     return policy.copies().stream()
         .map(copies -> {
           var upTo =

@@ -1,13 +1,13 @@
 package io.lumeo.service.policy;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
-import io.lumeo.agent.runs.GrowthExplanation;
+import io.lumeo.agent.runs.AutoExtendExplanation;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
-import io.lumeo.agent.runs.RunReport;
+import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.RemedyAction;
@@ -32,7 +32,7 @@ public record PolicyRunService(ServiceContext context) {
   public record PolicyRunResult(int selected, List<OperationResult> results) {}
 
   /// An object that a growth rule covers, and the current decision.
-  public record GrowthStatus(AutoExtendCandidate item, GrowthExplanation explanation) {}
+  public record GrowthStatus(AutoExtendCandidate item, AutoExtendExplanation explanation) {}
 
   /// Runs the hooks and snapshots of a policy, and then its retention.
   ///
@@ -107,7 +107,7 @@ public record PolicyRunService(ServiceContext context) {
                 .stream()
                 .map(item ->
                     new GrowthStatus(
-                        item, GrowthExplanation.of(inventory.system(), item, context.now())))
+                        item, AutoExtendExplanation.of(inventory.system(), item, context.now())))
                 .toList());
   }
 
@@ -125,14 +125,14 @@ public record PolicyRunService(ServiceContext context) {
       try {
         results.addAll(work.run(context.open(configuration, host)));
       } catch (StorageSystemException failure) {
-        results.add(OperationResult.of(host.name(), "", new ActionResult.Failed(failure)));
+        results.add(OperationResult.of(host.name(), "", new JobActionResult.Failed(failure)));
       }
       context.refresh(host.name());
     }
     return results;
   }
 
-  private static Stream<OperationResult> results(ManagedHost host, String verb, RunReport report) {
+  private static Stream<OperationResult> results(ManagedHost host, String verb, JobRunReport report) {
     return OperationResult.of(host.name(), report).stream().map(result -> result.withVerb(verb));
   }
 }

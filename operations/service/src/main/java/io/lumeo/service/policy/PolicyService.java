@@ -1,7 +1,7 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -12,7 +12,7 @@ import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VolumeSelector;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ServiceContext;
@@ -90,7 +90,7 @@ public record PolicyService(ServiceContext context) {
       boolean hasAgent) {}
 
   /// The files after an edit of one policy.
-  public record EditedSources(String verb, String policy, List<ConfigFileText> sources) {}
+  public record EditedSources(String verb, String policy, List<ConfigSourceFile> sources) {}
 
   /// An edit of the current files.
   @FunctionalInterface
@@ -139,7 +139,7 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @throws StorageSystemException if the policy does not exist
   /// @throws IOException if the configuration is unreadable or invalid
-  public List<NextRun> nextRuns(@Nullable String id, int count)
+  public List<UpcomingPolicyRun> nextRuns(@Nullable String id, int count)
       throws StorageSystemException, IOException {
     var configuration = context.configuration();
     var all =
@@ -150,10 +150,10 @@ public record PolicyService(ServiceContext context) {
                 .toList()
             : List.of(find(configuration, id));
     var now = context.now();
-    var runs = new ArrayList<NextRun>();
+    var runs = new ArrayList<UpcomingPolicyRun>();
     all.forEach(
-        resolved -> runs.addAll(NextRun.of(resolved.id(), resolved.timetable(), now, count)));
-    runs.sort(Comparator.comparing(NextRun::due).thenComparing(NextRun::policy));
+        resolved -> runs.addAll(UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), now, count)));
+    runs.sort(Comparator.comparing(UpcomingPolicyRun::due).thenComparing(UpcomingPolicyRun::policy));
     return runs;
   }
 
@@ -317,7 +317,7 @@ public record PolicyService(ServiceContext context) {
   private static PolicyStatus status(
       Optional<StateDatabase> state, Configuration configuration, PolicySettings policy) {
     return state
-        .map(database -> PolicyStatus.of(RunHistory.view(database), configuration, policy))
+        .map(database -> PolicyStatus.of(JobRunHistory.view(database), configuration, policy))
         .orElse(PolicyStatus.NONE);
   }
 
@@ -361,7 +361,7 @@ public record PolicyService(ServiceContext context) {
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {
-    return NextRun.of(resolved.id(), resolved.timetable(), context.now(), 1).getFirst().due();
+    return UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), context.now(), 1).getFirst().due();
   }
 
   private static List<String> format(List<VolumeSelector> selectors) {

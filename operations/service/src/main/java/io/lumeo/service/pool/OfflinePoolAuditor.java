@@ -1,13 +1,13 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.change.PendingChange;
+import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.audit.FieldDiff;
-import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.config.PoolConfigFiles;
 import io.lumeo.service.local.LocalStateSession;
 import io.lumeo.service.local.PoolLocation;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -60,7 +60,7 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
   /// @param verb as the server's record calls it: `pool.repair`
   /// @throws IOException if it cannot be recorded; the change must not be made then
   public PendingAudit begin(Path directory, String verb) throws IOException {
-    var configuration = PoolConfiguration.read(directory, null, environment);
+    var configuration = PoolConfigFiles.read(directory, null, environment);
     if (configuration.isEmpty()) {
       return (_, _) -> {};
     }
@@ -80,7 +80,7 @@ public record OfflinePoolAuditor(ProcessEnvironment environment, Consumer<String
   }
 
   private PendingAudit begin(LocalStateSession operations, AuditEntry intent) throws IOException {
-    PendingChange pending;
+    PendingAuditedChange pending;
     try {
       pending = operations.begin(intent);
     } catch (IOException | RuntimeException e) {

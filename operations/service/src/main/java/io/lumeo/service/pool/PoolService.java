@@ -3,7 +3,7 @@ package io.lumeo.service.pool;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
@@ -26,7 +26,7 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport update(StorageAddress pool, PoolUpdateRequest wanted)
+  public ChangeSetResult update(StorageAddress pool, PoolUpdateRequest wanted)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,
@@ -39,7 +39,7 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport extend(
+  public ChangeSetResult extend(
       StorageAddress pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
@@ -52,7 +52,7 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
+  public ChangeSetResult configure(StorageAddress pool, PoolUpdateRequest settings, String summary)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
@@ -69,7 +69,7 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport autoExtend(
+  public ChangeSetResult autoExtend(
       StorageAddress pool, PoolUpdateRequest settings, int thresholdPercent, int stepPercent)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
@@ -85,7 +85,7 @@ public record PoolService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport sendMessage(StorageAddress pool, String message)
+  public ChangeSetResult sendMessage(StorageAddress pool, String message)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,

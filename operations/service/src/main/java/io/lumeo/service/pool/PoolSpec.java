@@ -66,7 +66,7 @@ public record PoolSpec(
         return device.sizeBytes();
       }
     }
-    var free = PoolProvisioner.existingDirectory(data).toFile().getUsableSpace();
+    var free = NewPoolValidator.existingDirectory(data).toFile().getUsableSpace();
     var sizeBytes = Math.max(MIN_DATA_BYTES, free / 10 * 9);
     return sizeBytes - sizeBytes % blockBytes;
   }

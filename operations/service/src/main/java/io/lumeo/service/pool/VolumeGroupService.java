@@ -1,6 +1,6 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.storage.StorageSystemException;
@@ -20,7 +20,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport addDevices(StorageAddress group, List<String> devices)
+  public ChangeSetResult addDevices(StorageAddress group, List<String> devices)
       throws StorageSystemException, IOException {
     return onGroup(group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
   }
@@ -30,7 +30,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport restoreMetadata(StorageAddress group, String backup)
+  public ChangeSetResult restoreMetadata(StorageAddress group, String backup)
       throws StorageSystemException, IOException {
     return onGroup(group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
   }
@@ -40,7 +40,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport maintain(StorageAddress group, MaintenanceTask task)
+  public ChangeSetResult maintain(StorageAddress group, MaintenanceTask task)
       throws StorageSystemException, IOException {
     return onGroup(group, uuid -> new Change.Maintain(uuid, task));
   }
@@ -50,7 +50,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport monitor(StorageAddress address) throws StorageSystemException, IOException {
+  public ChangeSetResult monitor(StorageAddress address) throws StorageSystemException, IOException {
     var path = address.path();
     return ChangeRunner.runOne(
         context,
@@ -66,7 +66,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport createThinPool(StorageAddress group, ThinPoolSpec pool)
+  public ChangeSetResult createThinPool(StorageAddress group, ThinPoolSpec pool)
       throws StorageSystemException, IOException {
     return onGroup(
         group,
@@ -88,7 +88,7 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport repairThinPool(StorageAddress pool)
+  public ChangeSetResult repairThinPool(StorageAddress pool)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,
@@ -96,7 +96,7 @@ public record VolumeGroupService(ServiceContext context) {
         names -> new Change.RepairPoolMetadata(thinPool(names, pool.path())));
   }
 
-  private ChangeReport onGroup(StorageAddress group, Function<String, Change> ofUuid)
+  private ChangeSetResult onGroup(StorageAddress group, Function<String, Change> ofUuid)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,

@@ -9,7 +9,7 @@ import io.lumeo.configuration.ConfigurationLoader;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.syntax.ConfigError;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.StorageSystemException;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /// The configuration of the agent in this process.
-record AgentConfigurationStore(ManagedSystems managed, String actor) implements ConfigurationStore {
+record AgentConfigurationStore(AgentFacade managed, String actor) implements ConfigurationStore {
 
   private static final int RELOAD_TIMEOUT_SECONDS = 60;
 
@@ -38,12 +38,12 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public List<ConfigFileText> sources() throws IOException {
+  public List<ConfigSourceFile> sources() throws IOException {
     return managed.files().read();
   }
 
   @Override
-  public Configuration parse(List<ConfigFileText> sources) throws StorageException {
+  public Configuration parse(List<ConfigSourceFile> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
       case ConfigParseResult.Valid(var configuration) -> configuration;
       case ConfigParseResult.Invalid(var errors) -> throw invalid(errors);
@@ -68,13 +68,13 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   }
 
   @Override
-  public void checkWritable(List<ConfigFileText> sources)
+  public void checkWritable(List<ConfigSourceFile> sources)
       throws StorageSystemException, IOException {
     managed.files().checkReplaceable(sources);
   }
 
   @Override
-  public Version replace(List<ConfigFileText> before, List<ConfigFileText> sources, String reason)
+  public Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException {
     parse(sources);
     managed.files().replace(sources);

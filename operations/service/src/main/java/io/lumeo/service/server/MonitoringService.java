@@ -18,7 +18,7 @@ import io.lumeo.forecasts.SeriesForecast;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.policy.PolicyRunService;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The alerts, silences, forecasts, reports and audit log of the agent in this process.
 /// Thread-safe.
-public record MonitoringService(ManagedSystems managed) {
+public record MonitoringService(AgentFacade managed) {
 
   private static final int MAX_MATCHERS = 20;
 
@@ -62,7 +62,7 @@ public record MonitoringService(ManagedSystems managed) {
   /// The result of a remedy.
   ///
   /// @param change null if the remedy runs a policy
-  public record AppliedRemedy(@Nullable ChangeReport change, List<OperationResult> runs) {}
+  public record AppliedRemedy(@Nullable ChangeSetResult change, List<OperationResult> runs) {}
 
   /// The most severe first.
   public List<AlertDetails> alerts() {

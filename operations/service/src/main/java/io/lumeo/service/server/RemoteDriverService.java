@@ -20,19 +20,19 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/// The server side of `RemotePoolSystem`: the driver of the served pool, for other processes. It
+/// The server side of `RemotePoolStorageSystem`: the driver of the served pool, for other processes. It
 /// applies only plans that it has made itself. Thread-safe.
 public final class RemoteDriverService {
 
   /// Older plans are evicted and must be recreated.
   private static final int MAX_CACHED_PLANS = 512;
 
-  private final SystemRegistry systems;
+  private final StorageSystemRegistry systems;
 
   /// By id, oldest first. Guarded by itself.
   private final LinkedHashMap<String, Plan> plans = new LinkedHashMap<>();
 
-  public RemoteDriverService(SystemRegistry systems) {
+  public RemoteDriverService(StorageSystemRegistry systems) {
     this.systems = systems;
   }
 

@@ -1,8 +1,8 @@
 package io.lumeo.service.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.AllocationView;
-import io.lumeo.pools.ExportView;
+import io.lumeo.pools.PoolAllocationView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.pools.ThinPoolView;
@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /// The details and exports of the pool that this process serves. Any other system is not found.
 /// Thread-safe.
-public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
+public record ServedPoolService(StorageSystemRegistry systems, PoolHandle volumes) {
 
   /// Returns the pool's details without taking an inventory, since clients poll it every second.
   ///
@@ -32,7 +32,7 @@ public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
   /// Lists the NBD exports.
   ///
   /// @throws IOException if the system is not the served pool
-  public List<ExportView> exports(String system) throws IOException {
+  public List<NbdExportView> exports(String system) throws IOException {
     systems.served(system);
     return volumes.exports();
   }
@@ -40,7 +40,7 @@ public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
   /// Finds an export by any name that an NBD client can use, even if it is not listed.
   ///
   /// @throws IOException if the system is not the served pool, or the name is ambiguous
-  public Optional<ExportView> export(String system, String name) throws IOException {
+  public Optional<NbdExportView> export(String system, String name) throws IOException {
     var listed = exports(system).stream().filter(export -> export.name().equals(name)).findFirst();
     return listed.isPresent() ? listed : volumes.export(name);
   }
@@ -56,7 +56,7 @@ public record ServedPoolService(SystemRegistry systems, PoolHandle volumes) {
   /// A map of the data device, divided into `parts`.
   ///
   /// @throws IOException if the system is not the served pool
-  public AllocationView allocation(String system, String name, int parts) throws IOException {
+  public PoolAllocationView allocation(String system, String name, int parts) throws IOException {
     pool(system, name);
     return volumes.allocation(parts);
   }

@@ -3,7 +3,7 @@ package io.lumeo.service.server;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RunContext;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
@@ -14,8 +14,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.StateSession;
-import io.lumeo.service.SystemHandle;
+import io.lumeo.service.StateDatabaseSession;
+import io.lumeo.service.StorageSystemHandle;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.storage.Inventory;
@@ -35,7 +35,7 @@ import java.util.random.RandomGenerator;
 ///
 /// @param host restricts requests about all hosts to this one
 public record ServerServiceContext(
-    SystemRegistry systems, ChangeAuthor author, UserInteraction requester, Optional<String> host)
+    StorageSystemRegistry systems, ChangeAuthor author, UserInteraction requester, Optional<String> host)
     implements ServiceContext {
   public ServerServiceContext withHost(Optional<String> only) {
     return new ServerServiceContext(systems, author, requester, only);
@@ -52,10 +52,10 @@ public record ServerServiceContext(
   }
 
   @Override
-  public SystemHandle open(String system) throws IOException {
-    return new SystemHandle(
+  public StorageSystemHandle open(String system) throws IOException {
+    return new StorageSystemHandle(
         systems.member(system).setup(),
-        systems.managed().map(ManagedSystems::configuration),
+        systems.managed().map(AgentFacade::configuration),
         VolumeNameResolver::new);
   }
 
@@ -83,7 +83,7 @@ public record ServerServiceContext(
 
   @Override
   public List<HostSettings> hosts(Configuration configuration) throws IOException {
-    return managed().members(host).stream().map(RegisteredSystem::settings).toList();
+    return managed().members(host).stream().map(RegisteredStorageSystem::settings).toList();
   }
 
   @Override
@@ -112,7 +112,7 @@ public record ServerServiceContext(
   }
 
   @Override
-  public StateSession workspace(Optional<Configuration> configuration) {
+  public StateDatabaseSession workspace(Optional<Configuration> configuration) {
     var state = managed().state().requestedBy(author.actor(), dryRun());
     return new AgentStateSession(state, state.changes(), state.recorder(), managed().watch());
   }
@@ -144,7 +144,7 @@ public record ServerServiceContext(
     return systems.managed().map(all -> all.watch().commandOptions()).orElse(List.of());
   }
 
-  ManagedSystems managed() {
+  AgentFacade managed() {
     return systems
         .managed()
         .orElseThrow(() -> new IllegalStateException("this server has no agent"));
@@ -152,14 +152,14 @@ public record ServerServiceContext(
 
   private record AgentStateSession(
       AgentState state, ChangeService changes, ChangeRecorder recorder, AgentMonitoring watch)
-      implements StateSession {
+      implements StateDatabaseSession {
     @Override
-    public RunContext runContext(ManagedHost host) {
-      return new RunContext(host, state, watch, () -> false);
+    public JobRunContext runContext(ManagedHost host) {
+      return new JobRunContext(host, state, watch, () -> false);
     }
 
     @Override
-    public RunContext runContext(ManagedHost host, Inventory inventory) {
+    public JobRunContext runContext(ManagedHost host, Inventory inventory) {
       return runContext(host);
     }
   }

@@ -1,12 +1,12 @@
 package io.lumeo.service.snapshot;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.StateSession;
+import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
@@ -63,16 +63,16 @@ public record ResolvedSnapshot(
     return OperationResult.dryRun(system(), name, message);
   }
 
-  public SnapshotReport report(OperationResult result) {
-    return new SnapshotReport(snapshot, name, List.of(result));
+  public SnapshotOperationResults report(OperationResult result) {
+    return new SnapshotOperationResults(snapshot, name, List.of(result));
   }
 
-  SnapshotReport report(ActionResult result) {
+  SnapshotOperationResults report(JobActionResult result) {
     return report(OperationResult.of(system(), name, result));
   }
 
   /// The audited operations of its system, in the caller's name.
-  SnapshotOperations operations(ServiceContext context, StateSession workspace) throws IOException {
+  SnapshotOperations operations(ServiceContext context, StateDatabaseSession workspace) throws IOException {
     var author = context.author();
     var changes =
         workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));

@@ -1,6 +1,6 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.CommandResult;
@@ -15,7 +15,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.content.InspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.naming.StorageAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport toNewVolume(StorageAddress address, String name)
+  public SnapshotOperationResults toNewVolume(StorageAddress address, String name)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
@@ -46,7 +46,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public SnapshotReport inPlace(StorageAddress address, boolean keepSnapshot)
+  public SnapshotOperationResults inPlace(StorageAddress address, boolean keepSnapshot)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     context.confirm(
@@ -73,7 +73,7 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotReport files(StorageAddress address, List<String> files, @Nullable String to)
+  public SnapshotOperationResults files(StorageAddress address, List<String> files, @Nullable String to)
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
@@ -147,7 +147,7 @@ public record SnapshotRestoreService(ServiceContext context) {
     if (to == null) {
       requireOwn(found, directory);
     }
-    try (var stop = InspectionCanceler.arm(context.requester())) {
+    try (var stop = SnapshotInspectionCanceler.arm(context.requester())) {
       return toResult(
           found, restores.restoreFiles(found.host(), found.snapshot(), files, directory, stop));
     } finally {
@@ -194,7 +194,7 @@ public record SnapshotRestoreService(ServiceContext context) {
     }
   }
 
-  private static OperationResult toResult(ResolvedSnapshot found, InspectionReport inspection) {
+  private static OperationResult toResult(ResolvedSnapshot found, SnapshotInspectionReport inspection) {
     var failures =
         inspection.checks().stream()
             .filter(check -> !check.passed())
@@ -204,6 +204,6 @@ public record SnapshotRestoreService(ServiceContext context) {
     var message = String.join("; ", Stream.concat(failures.stream(), copied.stream()).toList());
     return failures.isEmpty()
         ? found.done(message)
-        : OperationResult.of(found.system(), found.name(), new ActionResult.Failed(message, false));
+        : OperationResult.of(found.system(), found.name(), new JobActionResult.Failed(message, false));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.runs.VerificationRun;
+import io.lumeo.agent.runs.SnapshotVerificationRun;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
@@ -31,7 +31,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport create(String system, List<SnapshotSpec> wanted)
+  public ChangeSetResult create(String system, List<SnapshotSpec> wanted)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
@@ -66,7 +66,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult rollBack(RollbackSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
 
@@ -75,7 +75,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport extendStore(StorageAddress address, SizeChange size)
+  public ChangeSetResult extendStore(StorageAddress address, SizeChange size)
       throws StorageSystemException, IOException {
     return ChangeRunner.runOne(
         context,
@@ -126,7 +126,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport hold(StorageAddress address, String holder)
+  public SnapshotOperationResults hold(StorageAddress address, String holder)
       throws StorageSystemException, IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
@@ -138,7 +138,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public SnapshotReport release(StorageAddress address, String holder, boolean isImplied)
+  public SnapshotOperationResults release(StorageAddress address, String holder, boolean isImplied)
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (isImplied) {
@@ -154,7 +154,7 @@ public record SnapshotService(ServiceContext context) {
   /// @throws StorageSystemException if the snapshot does not exist
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotReport verify(
+  public SnapshotOperationResults verify(
       StorageAddress address, List<String> sentinels, Optional<Path> manifest)
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -163,9 +163,9 @@ public record SnapshotService(ServiceContext context) {
     }
     context.requester().setAudited(true);
     try (var workspace = context.workspace(found.configuration());
-        var stop = InspectionCanceler.arm(context.requester())) {
+        var stop = SnapshotInspectionCanceler.arm(context.requester())) {
       return found.report(
-          new VerificationRun(workspace.runContext(found.host()), stop)
+          new SnapshotVerificationRun(workspace.runContext(found.host()), stop)
               .verify(
                   context.author().actor(),
                   found.snapshot().uuid(),
@@ -213,7 +213,7 @@ public record SnapshotService(ServiceContext context) {
         : names.snapshot(snapshot).uuid();
   }
 
-  private SnapshotReport changeHold(ResolvedSnapshot found, String holder, boolean hold)
+  private SnapshotOperationResults changeHold(ResolvedSnapshot found, String holder, boolean hold)
       throws IOException {
     context.requester().setAudited(true);
     try (var workspace = context.workspace(found.configuration())) {

@@ -3,7 +3,7 @@ package io.lumeo.service.volume;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
@@ -33,7 +33,7 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
+  public ChangeSetResult trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
       throws StorageSystemException, IOException {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.DEFAULT_RETENTION);
     return ChangeRunner.run(
@@ -58,7 +58,7 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport delete(List<VolumeLookup> refs) throws StorageSystemException, IOException {
+  public ChangeSetResult delete(List<VolumeLookup> refs) throws StorageSystemException, IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
@@ -71,7 +71,7 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport restore(StorageAddress address) throws StorageSystemException, IOException {
+  public ChangeSetResult restore(StorageAddress address) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),
@@ -88,7 +88,7 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport purge(StorageAddress address, boolean early)
+  public ChangeSetResult purge(StorageAddress address, boolean early)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
@@ -101,12 +101,12 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport purgeAll(String system) throws StorageSystemException, IOException {
+  public ChangeSetResult purgeAll(String system) throws StorageSystemException, IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(VolumeNameResolver::isTrashed).toList();
     var loss = "everything in the trash will be permanently deleted: " + formatNames(trash);
     return trash.isEmpty()
-        ? new ChangeReport(List.of())
+        ? new ChangeSetResult(List.of())
         : ChangeRunner.run(
             context, system, _ -> purgeChanges(inventory, trash, true).withLoss(loss));
   }

@@ -3,7 +3,7 @@ package io.lumeo.service.volume;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
-import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ChangeSetResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
@@ -31,7 +31,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport create(VolumeSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult create(VolumeSpec wanted) throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         wanted.pool().system(),
@@ -59,7 +59,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport createClone(CloneSpec wanted) throws StorageSystemException, IOException {
+  public ChangeSetResult createClone(CloneSpec wanted) throws StorageSystemException, IOException {
     return change(
         VolumeLookup.any(wanted.origin()),
         (names, source) -> {
@@ -86,7 +86,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport rename(VolumeLookup ref, String newName)
+  public ChangeSetResult rename(VolumeLookup ref, String newName)
       throws StorageSystemException, IOException {
     return change(
         ref,
@@ -103,7 +103,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
+  public ChangeSetResult set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
       throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> propertyChanges(volume, tags, quotaBytes));
   }
@@ -114,7 +114,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeReport resize(VolumeLookup ref, ResizeSpec wanted)
+  public ChangeSetResult resize(VolumeLookup ref, ResizeSpec wanted)
       throws StorageSystemException, IOException {
     return change(
         ref, (_, volume) -> resizeChanges(ref, IncompleteCopyValidator.check(volume), wanted));
@@ -125,7 +125,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport trim(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult trim(VolumeLookup ref) throws StorageSystemException, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
@@ -134,7 +134,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport activate(VolumeLookup ref, boolean active)
+  public ChangeSetResult activate(VolumeLookup ref, boolean active)
       throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
@@ -144,7 +144,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport autoActivate(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult autoActivate(VolumeLookup ref) throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, MaintenanceTask.AUTOACTIVATE));
   }
 
@@ -154,7 +154,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport unlock(VolumeLookup ref, @Nullable String keyFile)
+  public ChangeSetResult unlock(VolumeLookup ref, @Nullable String keyFile)
       throws StorageSystemException, IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
@@ -164,7 +164,7 @@ public record VolumeService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeReport lock(VolumeLookup ref) throws StorageSystemException, IOException {
+  public ChangeSetResult lock(VolumeLookup ref) throws StorageSystemException, IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
@@ -182,13 +182,13 @@ public record VolumeService(ServiceContext context) {
         throws StorageSystemException, IOException;
   }
 
-  private ChangeReport change(VolumeLookup ref, ChangeSetBuilder builder)
+  private ChangeSetResult change(VolumeLookup ref, ChangeSetBuilder builder)
       throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context, ref.system(), names -> builder.build(names, ref.resolve(names)));
   }
 
-  private ChangeReport changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
+  private ChangeSetResult changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
       throws StorageSystemException, IOException {
     return change(
         ref,

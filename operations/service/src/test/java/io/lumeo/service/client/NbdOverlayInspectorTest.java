@@ -8,9 +8,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 
 class NbdOverlayInspectorTest {
   private static final int LOG_BYTES = 8192;
-  private static final InspectionRequest REQUEST =
-      new InspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
+  private static final SnapshotInspectionRequest REQUEST =
+      new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
 
   private final MemoryDevice volume = new MemoryDevice(1 << 20);
 
@@ -46,16 +46,16 @@ class NbdOverlayInspectorTest {
     var inspector =
         new NbdOverlayInspector((_, address, _, _) -> {
           volume.close();
-          return new InspectionReport(List.of(replayLog(address)), List.of());
+          return new SnapshotInspectionReport(List.of(replayLog(address)), List.of());
         });
 
     assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Failed.class);
   }
 
-  private InspectionReport inspect(long scratchBytes) throws StorageSystemException, IOException {
+  private SnapshotInspectionReport inspect(long scratchBytes) throws StorageSystemException, IOException {
     return new NbdOverlayInspector(
-            (_, address, _, _) -> new InspectionReport(List.of(replayLog(address)), List.of()),
+            (_, address, _, _) -> new SnapshotInspectionReport(List.of(replayLog(address)), List.of()),
             scratchBytes)
         .inspect("one", volume, REQUEST, ProgressMonitor.none());
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.storage.content.InspectionRequest;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,14 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 class NbdVolumeInspectorIT {
   private static final String INSPECTION = "01KJMMANG0HHNSNJRJNVNBSND1";
   private static final String ADDRESS = "nbd+unix:///lumeo-verify-x?socket=/run/lumeo/nbd.sock";
-  private static final InspectionRequest REQUEST =
-      new InspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
+  private static final SnapshotInspectionRequest REQUEST =
+      new SnapshotInspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
 
   /// Needs root.
   @Test
   void warnsBeforeMountingAnotherUsersPool(@TempDir Path pool) throws Exception {
     var warnings = new ArrayList<String>();
-    var inspector = new OwnerWarningInspector(pool, VolumeInspector.NONE, warnings::add);
+    var inspector = new OwnerWarningInspector(pool, VolumeFileSystemInspector.NONE, warnings::add);
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
       assertThatThrownBy(

@@ -8,7 +8,7 @@ import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class NbdVolumeInspectorTest {
   private static final String INSPECTION = "01KJMMANG0HHNSNJRJNVNBSND1";
   private static final String ADDRESS = "nbd+unix:///lumeo-verify-x?socket=/run/lumeo/nbd.sock";
-  private static final InspectionRequest REQUEST =
-      new InspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
+  private static final SnapshotInspectionRequest REQUEST =
+      new SnapshotInspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
 
   private final CountDownLatch detached = new CountDownLatch(1);
   private final ScriptedCommandRunner host = ScriptedCommandRunner.answering(this::answer);

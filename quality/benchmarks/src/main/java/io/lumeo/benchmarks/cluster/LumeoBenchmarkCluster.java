@@ -3,8 +3,8 @@ package io.lumeo.benchmarks.cluster;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.benchmarks.BenchmarkSubprocess;
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   private final Path directory;
   private final Map<String, String> uuids = new HashMap<>();
   private @Nullable BenchmarkSubprocess program;
-  private @Nullable AdminClient admin;
+  private @Nullable ClusterAdminClient admin;
 
   LumeoBenchmarkCluster(Path lumeo, Path scratch) {
     this.lumeo = lumeo;
@@ -53,12 +53,12 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
             List.of(lumeo.toString(), "cluster", "up", directory.toString(), "--restart-after=1h"));
     await("start", () -> Files.readString(log).contains("nbd+unix:"));
     var took = Duration.ofNanos(System.nanoTime() - began);
-    admin = AdminClient.open(directory.resolve("admin"));
+    admin = ClusterAdminClient.open(directory.resolve("admin"));
     return took;
   }
 
   /// Returns the admin client. The cluster must be started.
-  AdminClient admin() {
+  ClusterAdminClient admin() {
     return requireNonNull(admin);
   }
 
@@ -71,7 +71,7 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   @Override
   public void delete(String volume) throws IOException, InterruptedException {
-    var ask = new AdminRequest.GetVolumes(List.of(uuid(volume)));
+    var ask = new ClusterAdminRequest.GetVolumes(List.of(uuid(volume)));
     await("release " + volume, () -> call(ask).volumes().getFirst().gateway() == null);
     submit(new ClusterVolumeChange.Delete(uuid(volume)));
   }
@@ -172,15 +172,15 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   private Duration submit(ClusterVolumeChange change) throws IOException {
     long began = System.nanoTime();
-    call(new AdminRequest.Submit(UUID.randomUUID().toString(), change));
+    call(new ClusterAdminRequest.Submit(UUID.randomUUID().toString(), change));
     return Duration.ofNanos(System.nanoTime() - began);
   }
 
   private ClusterStatus status() throws IOException {
-    return call(new AdminRequest.GetStatus(false));
+    return call(new ClusterAdminRequest.GetStatus(false));
   }
 
-  private <R extends Record> R call(AdminRequest<R> request) throws IOException {
+  private <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
     return admin().call(request);
   }
 

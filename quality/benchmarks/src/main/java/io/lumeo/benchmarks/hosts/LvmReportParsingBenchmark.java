@@ -5,7 +5,7 @@ import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.Medians;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.SyntheticLvmHost;
 import java.io.IOException;
@@ -26,7 +26,7 @@ public final class LvmReportParsingBenchmark {
 
   public static List<BenchmarkResult> run(Path scratch) throws IOException {
     var system =
-        new LvmSystem(
+        new LvmStorageSystem(
             "many",
             new SyntheticLvmHost(VOLUMES),
             scratch.resolve("digest"),
@@ -52,7 +52,7 @@ public final class LvmReportParsingBenchmark {
                 new Target.AtMost(1000))));
   }
 
-  private static double digest(LvmSystem system) throws IOException {
+  private static double digest(LvmStorageSystem system) throws IOException {
     var threads = ManagementFactory.getThreadMXBean();
     var began = threads.getCurrentThreadCpuTime();
     try {

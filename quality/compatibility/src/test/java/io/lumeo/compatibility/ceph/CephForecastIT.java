@@ -6,30 +6,30 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.SecretReader;
-import io.lumeo.configuration.syntax.ConfigFileText;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.forecasts.ExhaustionForecast;
 import io.lumeo.forecasts.MetricsPoll;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
-import io.lumeo.reports.MarkdownReport;
+import io.lumeo.reports.MarkdownReportRenderer;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.testing.CommandTranscript;
 import io.lumeo.testing.RepositoryPaths;
 import java.nio.file.Path;
@@ -62,18 +62,18 @@ class CephForecastIT {
         reports: [{name: weekly, schedule: 0 7 * * 1}]
         """
             .formatted(state);
-    var read = new ConfigurationReader().read(List.of(new ConfigFileText("lumeo.yaml", yaml)));
+    var read = new ConfigurationReader().read(List.of(new ConfigSourceFile("lumeo.yaml", yaml)));
     var configuration = ((ConfigParseResult.Valid) read).configuration();
     var host = CommandTranscript.read(RepositoryPaths.root().resolve(RECORDED)).replay();
     var system =
         CephDriver.openOnHost(
-            host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
+            host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeFileSystemInspector.NONE);
     var setup = new ManagedHost(configuration.hosts().getFirst(), system, host);
     var seen =
         new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
     var tenant = seen.inventory().pool("example/tenant").orElseThrow();
-    var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    var log = new AuditLogLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
 
     try (var database = StateDatabase.open(state.resolve("state.db"));
         var audit = AuditLog.open(log, database, () -> NOW, new Random(1), SecretRedactor.none())) {
@@ -84,7 +84,7 @@ class CephForecastIT {
               audit,
               ChangeRecorder.open(audit, database),
               new ChangeService(time),
-              RunHistory.open(database),
+              JobRunHistory.open(database),
               ProblemStore.open(database),
               new SecretReader(_ -> Optional.empty()),
               time,
@@ -98,7 +98,7 @@ class CephForecastIT {
               Duration.between(NOW, ExhaustionForecast.first(dates).orElseThrow().when().likely()))
           .isBetween(Duration.ofDays(12), Duration.ofDays(16));
       var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
-      assertThat(MarkdownReport.render(report))
+      assertThat(MarkdownReportRenderer.render(report))
           .contains("example may be full", "example/tenant", "golden")
           .doesNotContain("tenant may be full");
       assertThat(monitoring.usageForecasts(monitoring.forecast("big", NOW).orElseThrow()))

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
@@ -63,8 +63,8 @@ class ClusterBackupInABucketIT {
       cluster.stop("master-1");
       cluster.stop("datanode-1");
       assertThat(lumeo(restoreMaster).stderr()).contains("existing state");
-      BackupDirectories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
-      BackupDirectories.delete(
+      BackupWorkDirectories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
+      BackupWorkDirectories.delete(
           cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");
       ok(restoreMaster);

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.compatibility.HostNetworkLock;
@@ -44,7 +44,7 @@ class ClusterInChromiumIT {
               "--dir",
               cluster.directory())
           .expectSuccess();
-      try (var admin = AdminClient.open(cluster.credentials());
+      try (var admin = ClusterAdminClient.open(cluster.credentials());
           var files = ClusterFileStore.open(admin)) {
         var notes =
             files.put("example.org/notes 1.txt", new ByteArrayInputStream(new byte[] {'h', 'i'}));

@@ -3,10 +3,10 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.compatibility.cluster.NamespaceMachines.Machine;
@@ -80,7 +80,7 @@ final class ClusterOnMachines implements AutoCloseable {
     return processes.layout().node(node).endpoint();
   }
 
-  AdminClient admin() {
+  ClusterAdminClient admin() {
     return processes.admin();
   }
 
@@ -92,7 +92,7 @@ final class ClusterOnMachines implements AutoCloseable {
 
   ClusterStatus status() throws IOException {
     return admin()
-        .call(new AdminRequest.GetStatus(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+        .call(new ClusterAdminRequest.GetStatus(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   void start(String node) {

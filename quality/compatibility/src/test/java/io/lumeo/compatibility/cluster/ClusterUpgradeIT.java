@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.DocPageRunner;
@@ -57,7 +57,7 @@ class ClusterUpgradeIT {
   void noCallOnVolumesFilesOrBucketsFails() throws Exception {
     try (var up = start()) {
       try (var client = clientOfAVolume(up);
-          var admin = AdminClient.open(new ClusterAdminDirectory(cluster()).credentials());
+          var admin = ClusterAdminClient.open(new ClusterAdminDirectory(cluster()).credentials());
           var files = new FileLoadGenerator(admin, new Random(1))) {
         var s3 = clientOfABucket();
         s3.step();

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.ExtentState;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -47,15 +47,15 @@ abstract class ClusterVolumes implements ServedVolumes {
     return LocalCluster.open(place);
   }
 
-  abstract AdminClient admin();
+  abstract ClusterAdminClient admin();
 
   /// Retries until a leader responds.
-  <R extends Record> R call(AdminRequest<R> request) throws IOException {
+  <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
     return admin().call(request, ATTEMPT, TestTimeouts.HANG);
   }
 
   ClusterStatus status() throws IOException {
-    return call(new AdminRequest.GetStatus(false));
+    return call(new ClusterAdminRequest.GetStatus(false));
   }
 
   String leader() {
@@ -96,7 +96,7 @@ abstract class ClusterVolumes implements ServedVolumes {
   /// Retries, because a slow flush can fail a snapshot and a gateway releases its lease shortly
   /// after the client disconnects.
   void submit(ClusterVolumeChange change) {
-    var request = new AdminRequest.Submit(newUuid(), change);
+    var request = new ClusterAdminRequest.Submit(newUuid(), change);
     var passing = List.of(ClusterException.Code.REFUSED, ClusterException.Code.BUSY);
     await()
         .ignoreExceptionsMatching(
@@ -127,12 +127,12 @@ abstract class ClusterVolumes implements ServedVolumes {
 
   @Override
   public long exclusiveBytes(String volume) throws IOException {
-    call(new AdminRequest.ScanSpace());
+    call(new ClusterAdminRequest.ScanSpace());
     return info(volume).uniqueBytes() / REPLICAS;
   }
 
   private VolumeInfo info(String volume) throws IOException {
-    return call(new AdminRequest.GetVolumes(List.of(volume))).volumes().getFirst();
+    return call(new ClusterAdminRequest.GetVolumes(List.of(volume))).volumes().getFirst();
   }
 
   private static String newUuid() {

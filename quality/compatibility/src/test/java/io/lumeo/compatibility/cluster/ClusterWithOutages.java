@@ -3,8 +3,8 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.compatibility.ServedVolumes;
 import io.lumeo.compatibility.UnixSocketRelay;
@@ -79,7 +79,7 @@ final class ClusterWithOutages implements AfterAllCallback {
     }
 
     @Override
-    AdminClient admin() {
+    ClusterAdminClient admin() {
       return processes.admin();
     }
 
@@ -107,7 +107,7 @@ final class ClusterWithOutages implements AfterAllCallback {
       relay.close();
       awaitEndOfOutage();
       processes.assertAllRun();
-      for (var volume : call(new AdminRequest.ListVolumes(null, 100, false)).volumes()) {
+      for (var volume : call(new ClusterAdminRequest.ListVolumes(null, 100, false)).volumes()) {
         submit(new ClusterVolumeChange.Delete(volume.uuid()));
       }
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -216,7 +216,7 @@ class DamagedNodesIT {
   private boolean allReplicasAnswer(ServedCluster cluster) throws IOException {
     for (var volume : contents.entrySet()) {
       for (var extent :
-          cluster.call(new AdminRequest.ListExtents(volume.getKey(), 0, 2)).extents()) {
+          cluster.call(new ClusterAdminRequest.ListExtents(volume.getKey(), 0, 2)).extents()) {
         var slot = extent.slot();
         if (slot.current().size() < 3) {
           return false;

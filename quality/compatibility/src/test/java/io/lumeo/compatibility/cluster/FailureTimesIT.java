@@ -3,11 +3,11 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.compatibility.DeviceContents;
@@ -111,7 +111,7 @@ class FailureTimesIT {
   /// The fourth stays empty, so each of the others holds the whole gibibyte. Returns its checksum.
   private long fillThreeDatanodes() throws IOException {
     var spare = cluster.nodes("datanode").getLast();
-    cluster.admin().call(new AdminRequest.SetMode(spare, NodeMode.MAINTENANCE));
+    cluster.admin().call(new ClusterAdminRequest.SetMode(spare, NodeMode.MAINTENANCE));
     create(full, FULL_BYTES);
     create(sparse, (3L * RUNS + 1) * EXTENT_BYTES);
     writer = connect(sparse);
@@ -123,7 +123,7 @@ class FailureTimesIT {
       }
       device.flush();
       cluster.awaitWhole();
-      cluster.admin().call(new AdminRequest.SetMode(spare, NodeMode.IN_SERVICE));
+      cluster.admin().call(new ClusterAdminRequest.SetMode(spare, NodeMode.IN_SERVICE));
       return DeviceContents.crc32c(device);
     }
   }
@@ -136,7 +136,7 @@ class FailureTimesIT {
     assertThat(holdersOfTheOpenExtent()).contains(victim);
     var slots = slots(full);
     assertThat(slots).allMatch(slot -> holders(slot).contains(victim), "on " + victim);
-    var pids = slots.stream().map(ExtentSlot::pid).toList();
+    var pids = slots.stream().map(ExtentMapEntry::pid).toList();
 
     long killed = kill(List.of(victim));
     writeToTheOpenExtent();
@@ -286,7 +286,7 @@ class FailureTimesIT {
     var own =
         cluster
             .admin()
-            .call(cluster.endpoint(master), new AdminRequest.GetStatus(true), Duration.ofSeconds(2))
+            .call(cluster.endpoint(master), new ClusterAdminRequest.GetStatus(true), Duration.ofSeconds(2))
             .masters();
     return own.leader() != null && own.appliedIndex() >= appliedIndex;
   }
@@ -320,12 +320,12 @@ class FailureTimesIT {
         .orElseThrow();
   }
 
-  private List<ExtentSlot> slots(String volume) throws IOException {
-    var list = new AdminRequest.ListExtents(volume, 0, volume.equals(full) ? 4 : extent + 1);
+  private List<ExtentMapEntry> slots(String volume) throws IOException {
+    var list = new ClusterAdminRequest.ListExtents(volume, 0, volume.equals(full) ? 4 : extent + 1);
     return cluster.admin().call(list).extents().stream().map(each -> each.slot()).toList();
   }
 
-  private static List<String> holders(ExtentSlot slot) {
+  private static List<String> holders(ExtentMapEntry slot) {
     return slot.current().stream().map(replica -> replica.node()).toList();
   }
 
@@ -335,7 +335,7 @@ class FailureTimesIT {
   }
 
   private void submit(ClusterVolumeChange change) {
-    var request = new AdminRequest.Submit(UUID.randomUUID().toString(), change);
+    var request = new ClusterAdminRequest.Submit(UUID.randomUUID().toString(), change);
     cluster.awaitThat(() -> cluster.admin().call(request));
   }
 

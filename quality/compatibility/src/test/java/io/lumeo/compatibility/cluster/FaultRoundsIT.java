@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.StorageSystemException;
@@ -259,12 +259,12 @@ class FaultRoundsIT {
         () -> assertThat(written.getAsBoolean()).as("durable writes " + when).isTrue());
   }
 
-  private static List<ExtentSlot> slots(String uuid, ClusterOnMachines cluster) throws IOException {
-    var list = new AdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS);
+  private static List<ExtentMapEntry> slots(String uuid, ClusterOnMachines cluster) throws IOException {
+    var list = new ClusterAdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS);
     return cluster.admin().call(list).extents().stream().map(extent -> extent.slot()).toList();
   }
 
-  private static Stream<String> holders(ExtentSlot slot) {
+  private static Stream<String> holders(ExtentMapEntry slot) {
     return slot.current().stream().map(replica -> replica.node());
   }
 
@@ -301,7 +301,7 @@ class FaultRoundsIT {
   }
 
   private static void readReplicas(
-      ClusterOnMachines cluster, RegisterClients clients, ExtentSlot slot, long before, long after)
+      ClusterOnMachines cluster, RegisterClients clients, ExtentMapEntry slot, long before, long after)
       throws IOException {
     for (var replica : slot.current()) {
       for (int block : clients.blocksIn(slot.index())) {
@@ -319,8 +319,8 @@ class FaultRoundsIT {
     }
   }
 
-  private static AdminRequest.Submit submit(ClusterVolumeChange change) {
-    return new AdminRequest.Submit(UUID.randomUUID().toString(), change);
+  private static ClusterAdminRequest.Submit submit(ClusterVolumeChange change) {
+    return new ClusterAdminRequest.Submit(UUID.randomUUID().toString(), change);
   }
 
   private void assertLinearizable() {

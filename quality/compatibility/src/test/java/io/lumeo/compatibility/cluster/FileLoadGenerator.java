@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.files.FileDefect;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.files.DamagedFileRange;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import io.lumeo.testing.TestTimeouts;
@@ -31,16 +31,16 @@ final class FileLoadGenerator implements AutoCloseable {
   private static final Duration PACE = Duration.ofMillis(500);
   private static final int PATHS = 12;
   private static final int STEPS_PER_COLLECTION = 15;
-  private static final List<DirectoryRule> RULES =
+  private static final List<DirectoryStorageRule> RULES =
       List.of(
-          new DirectoryRule("plain/", KEEP, KEEP, RedundancyPolicy.DEFAULT),
-          new DirectoryRule(
+          new DirectoryStorageRule("plain/", KEEP, KEEP, RedundancyPolicy.DEFAULT),
+          new DirectoryStorageRule(
               "coded/",
               KEEP,
               KEEP,
               new RedundancyPolicy(3, new RedundancyPolicy.ErasureCoding(2, 1, Duration.ZERO, 0))));
 
-  private final AdminClient admin;
+  private final ClusterAdminClient admin;
   private final List<Client> clients = new ArrayList<>();
   private final AtomicLong values = new AtomicLong();
   private final AtomicLong answered = new AtomicLong();
@@ -49,7 +49,7 @@ final class FileLoadGenerator implements AutoCloseable {
   private volatile boolean stopping;
 
   /// Sets the directory rules and starts the clients.
-  FileLoadGenerator(AdminClient admin, Random seeds) {
+  FileLoadGenerator(ClusterAdminClient admin, Random seeds) {
     this.admin = admin;
     for (var rule : RULES) {
       var random = new Random(seeds.nextLong());
@@ -75,7 +75,7 @@ final class FileLoadGenerator implements AutoCloseable {
       for (int at = 0; at < clients.size(); at++) {
         assertThat(clients.get(at).stored).as("files stored").hasValueGreaterThan(before.get(at));
       }
-      assertThat(admin.call(new FileRequest.GetErasureCodingStatus()).codes())
+      assertThat(admin.call(new ClusterFileRequest.GetErasureCodingStatus()).codes())
           .as("coded segments")
           .extracting(ErasureCodingStatus.SchemeUsage::segments)
           .anyMatch(segments -> segments > 0);
@@ -96,10 +96,10 @@ final class FileLoadGenerator implements AutoCloseable {
     patiently(() -> {
       for (var client : clients) {
         client.collect();
-        var versions = FileQuery.of(FileQuery.Scope.VERSIONS, client.directory, "");
+        var versions = FileListingQuery.of(FileListingQuery.Scope.VERSIONS, client.directory, "");
         assertThat(files.list(versions).files()).as("versions that have not expired").isEmpty();
       }
-      assertThat(admin.call(new FileRequest.GetErasureCodingStatus()).codes())
+      assertThat(admin.call(new ClusterFileRequest.GetErasureCodingStatus()).codes())
           .as("stripes that are not collected")
           .allMatch(code -> code.segments() == 0);
     });
@@ -171,7 +171,7 @@ final class FileLoadGenerator implements AutoCloseable {
 
     void collect() throws IOException {
       files.collect((_, _) -> {});
-      admin.call(new FileRequest.SealForEncoding());
+      admin.call(new ClusterFileRequest.SealForEncoding());
     }
 
     /// Wrong file contents fail immediately, without a retry.
@@ -179,7 +179,7 @@ final class FileLoadGenerator implements AutoCloseable {
       try {
         var file = register.read();
         if (file.isPresent()) {
-          assertThat(files.verify(file.get(), _ -> {})).noneMatch(FileDefect::damaged);
+          assertThat(files.verify(file.get(), _ -> {})).noneMatch(DamagedFileRange::damaged);
         }
       } catch (AssertionError wrong) {
         bugs.add(wrong);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.cluster.backup.BackupDirectories;
+import io.lumeo.cluster.backup.BackupWorkDirectories;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.compatibility.DeviceContents;
@@ -58,7 +58,7 @@ class MasterRecoveryIT {
           .expectSuccess();
       cluster.kill(MASTERS);
       for (var master : MASTERS) {
-        BackupDirectories.delete(directory(master));
+        BackupWorkDirectories.delete(directory(master));
         Files.move(directory.resolve(master), directory(master));
       }
 
@@ -94,7 +94,7 @@ class MasterRecoveryIT {
       var lost = MASTERS.subList(0, 2);
       cluster.kill(lost);
       for (var master : lost) {
-        BackupDirectories.delete(directory(master));
+        BackupWorkDirectories.delete(directory(master));
       }
       await().until(() -> cluster.run("cluster", "status").stdout().contains("export-master"));
 

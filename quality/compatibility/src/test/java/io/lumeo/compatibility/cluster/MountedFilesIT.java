@@ -3,9 +3,9 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -70,7 +70,7 @@ class MountedFilesIT {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
     var scratch = Files.createDirectory(directory.resolve("scratch"));
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
-        var admin = AdminClient.open(cluster.credentials());
+        var admin = ClusterAdminClient.open(cluster.credentials());
         var files = ClusterFileStore.open(admin)) {
       files.put("implied/by/a/file", InputStream.nullInputStream());
       ExternalTool.named("cp")
@@ -79,7 +79,7 @@ class MountedFilesIT {
 
       work.accept(scratch);
 
-      var top = files.list(FileQuery.of(FileQuery.Scope.CURRENT, "", "/"));
+      var top = files.list(FileListingQuery.of(FileListingQuery.Scope.CURRENT, "", "/"));
       assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
       assertThat(top.directories()).containsExactly("out/");
     }

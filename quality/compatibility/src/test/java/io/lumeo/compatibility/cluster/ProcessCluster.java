@@ -3,10 +3,10 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
@@ -42,7 +42,7 @@ final class ProcessCluster implements AutoCloseable {
   private final Function<String, List<String>> prefix;
   private final Map<String, ExternalTool.Background> running = new ConcurrentHashMap<>();
   private final Path logs;
-  private final AdminClient admin;
+  private final ClusterAdminClient admin;
 
   /// Starts nothing yet.
   ///
@@ -53,7 +53,7 @@ final class ProcessCluster implements AutoCloseable {
     this.logs = logs;
     this.layout = layout;
     this.prefix = prefix;
-    admin = AdminClient.open(layout.directory().credentials());
+    admin = ClusterAdminClient.open(layout.directory().credentials());
   }
 
   /// Creates a cluster on its own loopback address and waits until it is ready.
@@ -85,7 +85,7 @@ final class ProcessCluster implements AutoCloseable {
     return layout;
   }
 
-  AdminClient admin() {
+  ClusterAdminClient admin() {
     return admin;
   }
 
@@ -160,12 +160,12 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   /// Sends a request to the leader, retrying until there is one.
-  <R extends Record> R call(AdminRequest<R> request) throws IOException {
+  <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
     return admin.call(request, Duration.ofSeconds(15), TestTimeouts.HANG);
   }
 
   String leader() throws IOException {
-    return call(new AdminRequest.GetStatus(false)).masters().self();
+    return call(new ClusterAdminRequest.GetStatus(false)).masters().self();
   }
 
   /// Creates a thin volume and returns its UUID.
@@ -173,7 +173,7 @@ final class ProcessCluster implements AutoCloseable {
     var uuid = UUID.randomUUID().toString();
     var options = new ClusterVolumeChange.Options(replicas, 1, false, null, false);
     call(
-        new AdminRequest.Submit(
+        new ClusterAdminRequest.Submit(
             uuid, new ClusterVolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
     return uuid;
   }

@@ -2,9 +2,9 @@ package io.lumeo.compatibility.cluster;
 
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.cluster.node.RequestInterceptor;
+import io.lumeo.cluster.node.TestRpcInterceptor;
 import io.lumeo.server.InProcessCli;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,19 +14,19 @@ import java.util.List;
 /// An in-process cluster with one gateway, and test helpers for it.
 final class ServedCluster extends ClusterVolumes {
   private final InProcessCluster nodes;
-  private final AdminClient admin;
+  private final ClusterAdminClient admin;
 
   private ServedCluster(InProcessCluster nodes) throws IOException {
     this.nodes = nodes;
-    this.admin = AdminClient.open(nodes.credentials());
+    this.admin = ClusterAdminClient.open(nodes.credentials());
   }
 
   static ServedCluster in(Path directory, int masters) throws IOException {
-    return in(directory, masters, REPLICAS, RequestInterceptor.NONE);
+    return in(directory, masters, REPLICAS, TestRpcInterceptor.NONE);
   }
 
   static ServedCluster in(
-      Path directory, int masters, int datanodes, RequestInterceptor interceptor)
+      Path directory, int masters, int datanodes, TestRpcInterceptor interceptor)
       throws IOException {
     return new ServedCluster(
         InProcessCluster.start(layOut(directory, masters, datanodes), interceptor));
@@ -37,7 +37,7 @@ final class ServedCluster extends ClusterVolumes {
   }
 
   @Override
-  AdminClient admin() {
+  ClusterAdminClient admin() {
     return admin;
   }
 

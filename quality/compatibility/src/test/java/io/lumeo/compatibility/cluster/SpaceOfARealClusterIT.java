@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -88,7 +88,7 @@ class SpaceOfARealClusterIT {
     }
 
     @Override
-    public <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    public <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
       return cluster.call(request);
     }
 
@@ -102,7 +102,7 @@ class SpaceOfARealClusterIT {
         }
         device.flush();
       }
-      var question = new AdminRequest.GetVolumes(List.of(volume));
+      var question = new ClusterAdminRequest.GetVolumes(List.of(volume));
       await().until(() -> call(question).volumes().getFirst().gateway() == null);
       cluster.awaitWhole();
     }

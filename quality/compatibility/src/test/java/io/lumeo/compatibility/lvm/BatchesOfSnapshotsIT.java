@@ -7,7 +7,7 @@ import io.lumeo.compatibility.pool.KernelPool;
 import io.lumeo.compatibility.pool.OpenPool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -84,21 +84,21 @@ class BatchesOfSnapshotsIT {
   private static void make(OpenPool open) throws IOException {
     var pool = open.pool();
     for (int id : List.of(ORIGIN, OTHER, ROLLED_BACK)) {
-      pool.createThin(new ThinId(id));
+      pool.createThin(new ThinDeviceId(id));
       write(open, id, 0, SIZE, id);
     }
-    pool.createSnapshot(new ThinId(ITS_SNAPSHOT), new ThinId(ROLLED_BACK));
+    pool.createSnapshot(new ThinDeviceId(ITS_SNAPSHOT), new ThinDeviceId(ROLLED_BACK));
     write(open, ROLLED_BACK, SIZE / 4, SIZE / 2, 7);
     long ticks = pool.status().snapshotTime();
     var batch = new ArrayList<ThinPool.SnapshotPair>();
     for (int id = 2; id < SNAPSHOTS + 2; id++) {
       batch.add(
-          new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2 == 0 ? ORIGIN : OTHER)));
+          new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(id % 2 == 0 ? ORIGIN : OTHER)));
     }
     pool.createSnapshots(batch);
     assertThat(pool.status().snapshotTime()).isEqualTo(ticks + 1);
     write(open, ORIGIN, SIZE / 2, SIZE / 4, 8);
-    pool.rollBack(new ThinId(ROLLED_BACK), new ThinId(ITS_SNAPSHOT));
+    pool.rollBack(new ThinDeviceId(ROLLED_BACK), new ThinDeviceId(ITS_SNAPSHOT));
     pool.commit();
   }
 

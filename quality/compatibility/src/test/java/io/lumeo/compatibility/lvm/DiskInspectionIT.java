@@ -1,20 +1,20 @@
 package io.lumeo.compatibility.lvm;
 
-import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
-import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.lvm.DeviceInspector;
+import io.lumeo.lvm.DeviceFileSystemInspector;
 import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionReport.Verdict;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionReport.Verdict;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
@@ -110,17 +110,17 @@ class DiskInspectionIT {
         table() { truncate -s 16M d; echo 1M,4M | sfdisk -q --no-tell-kernel -X "$1" d; }
         """;
     ExternalTool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
-    var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
+    var request = new SnapshotInspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
-        new DeviceInspector(
+        new DeviceFileSystemInspector(
                 new HostCommandRunner(LocalCommandRunner.direct()), directory.resolve("look"))
             .inspect(directory.resolve("d").toString(), true, request, ProgressMonitor.none());
     assertThat(found.checks()).singleElement().asString().contains(verdict.name(), detail);
   }
 
-  private InspectionReport inspect(CommandRunner commands, Path image, Path out)
+  private SnapshotInspectionReport inspect(CommandRunner commands, Path image, Path out)
       throws StorageSystemException {
-    return new DeviceInspector(new HostCommandRunner(commands), directory.resolve("look"))
+    return new DeviceFileSystemInspector(new HostCommandRunner(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }
 }

@@ -8,7 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.KilledProcess;
 import io.lumeo.compatibility.KilledProcess.Moment;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.FileSystemResize;
 import io.lumeo.storage.plan.PlanOutcome.Result;
@@ -106,7 +106,7 @@ class KilledPlansIT {
     var half = new Change.StoreSize.OfOrigin(50);
     guest.apply(new Change.CreateSnapshot(guest.uuid("secret"), "night", half, true, true, none()));
     var request =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             guest.uuid("night"), true, List.of("lost+found"), Map.of(), List.of(), null);
     KilledProcess.inspect(guest, guest.uuid("night"), Moment.BEFORE, "e2fsck");
     assertThat(guest.output("ls /dev/mapper")).contains("lumeo-verify-");

@@ -7,7 +7,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.LvmDriverConfig;
-import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.LvmStorageSystem;
 import io.lumeo.reports.doctor.HealthCheckReport;
 import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.StorageSystemException;
@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// A guest with the volume group `vg` on its first disk, managed by an [LvmSystem], with support
+/// A guest with the volume group `vg` on its first disk, managed by an [LvmStorageSystem], with support
 /// for background writers.
 public final class LvmGuest implements AutoCloseable {
   public static final long MIB = 1 << 20;
@@ -41,7 +41,7 @@ public final class LvmGuest implements AutoCloseable {
   /// Prepended to every script.
   private String prelude = "";
 
-  public LvmSystem system;
+  public LvmStorageSystem system;
   private int writers;
 
   private LvmGuest(UserModeLinuxGuest rig, Path directory, CommandRunner commands) {
@@ -105,8 +105,8 @@ public final class LvmGuest implements AutoCloseable {
     return directory;
   }
 
-  public static LvmSystem system(CommandRunner commands, Path directory, int reservePercent) {
-    return new LvmSystem(
+  public static LvmStorageSystem system(CommandRunner commands, Path directory, int reservePercent) {
+    return new LvmStorageSystem(
         "guest",
         commands,
         directory.resolve("state"),
@@ -117,12 +117,12 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// Simulates another managing process, with a wrapped command runner.
-  LvmSystem another(UnaryOperator<CommandRunner> changed) {
+  LvmStorageSystem another(UnaryOperator<CommandRunner> changed) {
     return system(changed.apply(commands), directory, 0);
   }
 
   /// Simulates another managing process that reserves a percentage of each volume group.
-  LvmSystem keeping(int reservePercent) {
+  LvmStorageSystem keeping(int reservePercent) {
     return system(commands, directory, reservePercent);
   }
 

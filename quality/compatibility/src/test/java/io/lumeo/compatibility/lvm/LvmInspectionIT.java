@@ -8,8 +8,8 @@ import io.lumeo.commands.MountSandbox;
 import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
 import java.io.IOException;
@@ -145,7 +145,7 @@ class LvmInspectionIT {
     PartitionedDisk.expect(guest.system.inspect(ofGpt, ProgressMonitor.none()), out);
 
     var ofMbr =
-        new InspectionRequest(
+        new SnapshotInspectionRequest(
             guest.uuid("mbr-snap"), true, List.of(), Map.of(), List.of("/logged"), out);
     var found = guest.system.inspect(ofMbr, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
@@ -157,8 +157,8 @@ class LvmInspectionIT {
     return new Change.CreateSnapshot(guest.uuid(name), name + "-snap", store, false, true, none());
   }
 
-  private static InspectionRequest request(LvmGuest guest, String snapshot, Path out) {
-    return new InspectionRequest(
+  private static SnapshotInspectionRequest request(LvmGuest guest, String snapshot, Path out) {
+    return new SnapshotInspectionRequest(
         guest.uuid(snapshot),
         true,
         List.of("/etc/sentinel", "etc/escape"),

@@ -1,14 +1,14 @@
 package io.lumeo.compatibility.lvm;
 
-import static io.lumeo.storage.content.InspectionReport.Verdict.FAILED;
-import static io.lumeo.storage.content.InspectionReport.Verdict.NOT_VERIFIABLE;
-import static io.lumeo.storage.content.InspectionReport.Verdict.PASSED;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.FAILED;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.SnapshotInspectionReport.Verdict.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.storage.content.InspectionReport;
-import io.lumeo.storage.content.InspectionReport.CheckOutcome;
-import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionReport.CheckOutcome;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,8 +42,8 @@ public final class PartitionedDisk {
   }
 
   /// Requests every check, through a link that would resolve to the host's `/etc` on the host.
-  public static InspectionRequest request(String snapshot, Path out) {
-    return new InspectionRequest(
+  public static SnapshotInspectionRequest request(String snapshot, Path out) {
+    return new SnapshotInspectionRequest(
         snapshot,
         true,
         List.of("/settings/passwd"),
@@ -53,7 +53,7 @@ public final class PartitionedDisk {
   }
 
   /// Asserts the expected result of [#request].
-  public static void expect(InspectionReport found, Path out) {
+  public static void expect(SnapshotInspectionReport found, Path out) {
     assertThat(found.checks())
         .as(found.toString())
         .extracting(CheckOutcome::check, CheckOutcome::verdict)

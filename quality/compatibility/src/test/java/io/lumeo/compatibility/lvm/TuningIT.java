@@ -9,7 +9,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.tuning.BenchmarkLimits;
-import io.lumeo.tuning.ScratchLocation;
+import io.lumeo.tuning.BenchmarkScratchLocation;
 import io.lumeo.tuning.StorageTuner;
 import io.lumeo.tuning.TuningReport;
 import java.io.IOException;
@@ -45,7 +45,7 @@ class TuningIT {
   void chunkSizesAreCompared() throws IOException, StorageSystemException {
     var chunks =
         study(
-            (tuner, _) -> tuner.chunkSize(new ScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
+            (tuner, _) -> tuner.chunkSize(new BenchmarkScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
             "chunk-size",
             TuningTables::chunks);
     assertThat(chunks.recommendations()).hasSize(3);
@@ -60,7 +60,7 @@ class TuningIT {
   void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
     var snapshots =
         study(
-            (tuner, _) -> tuner.snapshotCost(new ScratchLocation.ExistingGroup("vg"), EFFORT),
+            (tuner, _) -> tuner.snapshotCost(new BenchmarkScratchLocation.ExistingGroup("vg"), EFFORT),
             "snapshot-cost",
             TuningTables::snapshots);
     assertThat(snapshots.recommendations()).hasSize(2);
@@ -74,7 +74,7 @@ class TuningIT {
         (tuner, rig) -> {
           rig.loadRaid();
           return tuner.layout(
-              new ScratchLocation.EmptyDevices(
+              new BenchmarkScratchLocation.EmptyDevices(
                   List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
               EFFORT);
         };

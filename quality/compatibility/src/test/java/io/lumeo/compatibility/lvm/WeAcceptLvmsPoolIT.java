@@ -10,7 +10,7 @@ import io.lumeo.compatibility.pool.FileSystemImage;
 import io.lumeo.compatibility.pool.OpenPool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.testing.rig.UserModeLinuxGuest;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ class WeAcceptLvmsPoolIT {
           directory.resolve("files"));
 
       // LVM must tolerate this unknown device.
-      open.pool().createSnapshot(new ThinId(4711), new ThinId(2));
+      open.pool().createSnapshot(new ThinDeviceId(4711), new ThinDeviceId(2));
       first.discard(0, SIZE);
       DeviceContents.load(directory.resolve("before.ext4"), first);
       second.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(8), 1024)));

@@ -15,9 +15,9 @@ import io.lumeo.testing.rig.UserModeLinuxGuest;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
-import io.lumeo.thin.repair.MetadataRecovery;
+import io.lumeo.thin.repair.PoolMetadataRecovery;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -55,8 +55,8 @@ class KernelAcceptsOurPoolIT {
     FileSystemImage.fill(content, new Random(1), 100);
     var image = FileSystemImage.make(directory.resolve("ext4"), size, content);
 
-    ThinId volume;
-    ThinId snapshot;
+    ThinDeviceId volume;
+    ThinDeviceId snapshot;
     var format =
         new ThinVolumeManager.FormatOptions(BLOCK, 512 * MIB, 8 * MIB, PoolOptions.DEFAULT);
     try (var volumes = ThinVolumeManager.create(files, format)) {
@@ -134,7 +134,7 @@ class KernelAcceptsOurPoolIT {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
     }
-    try (var recovery = new MetadataRecovery(files, null, 0)) {
+    try (var recovery = new PoolMetadataRecovery(files, null, 0)) {
       var report = recovery.repair(0, 0, PoolProgressMonitor.NONE);
       assertThat(report.deviceCount()).isEqualTo(3);
       assertThat(report.candidates().getFirst().noted()).isFalse();
@@ -179,7 +179,7 @@ class KernelAcceptsOurPoolIT {
       pool.message("create_snap 4 3");
       pool.commit();
       ours = pool.statusLine();
-      ourThin = pool.thinStatusLine(new ThinId(3));
+      ourThin = pool.thinStatusLine(new ThinDeviceId(3));
     }
     var walk = PoolFiles.in(Files.createDirectory(directory.resolve("walk")));
     var walked = makeThePoolOfTheWalkthrough(walk);
@@ -248,7 +248,7 @@ class KernelAcceptsOurPoolIT {
     OpenPool.format(metadata, 64 * MIB, data, 4096 * MIB, BLOCK);
     try (var open = OpenPool.on(metadata, data)) {
       var pool = open.pool();
-      pool.createThin(new ThinId(0));
+      pool.createThin(new ThinDeviceId(0));
       var random = new Random(5);
       try (var device = open.device(0, size)) {
         for (int i = 0; i < 4_000; i++) {
@@ -256,7 +256,7 @@ class KernelAcceptsOurPoolIT {
         }
         device.flush();
         for (int id = 1; id <= snapshots; id++) {
-          pool.createSnapshot(new ThinId(id), new ThinId(id / 2));
+          pool.createSnapshot(new ThinDeviceId(id), new ThinDeviceId(id / 2));
           device.write(random.nextInt(blocks) * BLOCK, stamp(-id));
         }
       }
@@ -291,7 +291,7 @@ class KernelAcceptsOurPoolIT {
         }
       }
       for (int id = 200; id < 300; id++) {
-        open.pool().delete(new ThinId(id));
+        open.pool().delete(new ThinDeviceId(id));
       }
     }
     ThinTools.expectClean(metadata);
@@ -368,15 +368,15 @@ class KernelAcceptsOurPoolIT {
       for (int step = 0; step < 60; step++) {
         int dice = random.nextInt(12);
         if (devices.isEmpty() || (dice == 0 && devices.size() < 6)) {
-          pool.createThin(new ThinId(nextId));
+          pool.createThin(new ThinDeviceId(nextId));
           devices.put(nextId++, new byte[SIZE]);
         } else if (dice == 1 && devices.size() < 6) {
           int origin = any();
-          pool.createSnapshot(new ThinId(nextId), new ThinId(origin));
+          pool.createSnapshot(new ThinDeviceId(nextId), new ThinDeviceId(origin));
           devices.put(nextId++, devices.get(origin).clone());
         } else if (dice == 2 && devices.size() > 3) {
           int id = any();
-          pool.delete(new ThinId(id));
+          pool.delete(new ThinDeviceId(id));
           devices.remove(id);
         } else {
           int id = any();

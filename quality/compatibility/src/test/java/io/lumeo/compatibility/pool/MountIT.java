@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUpProcess;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.ExternalTool;
@@ -61,7 +61,7 @@ class MountIT {
   void leaveNothing() throws IOException, StorageSystemException {
     lumeo.umountAll();
     var pool =
-        new DirectoryPoolSystem(
+        new DirectoryPoolStorageSystem(
             "own", served, served.resolve("state"), InstantSource.system(), new Random());
     for (var volume : pool.inventory().volumes()) {
       pool.apply(pool.plan(new Change.Delete(volume.uuid())), ProgressMonitor.none());

@@ -5,7 +5,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ public final class OpenPool implements AutoCloseable {
   }
 
   public ThinDevice device(int id, long sizeBytes) throws IOException {
-    return pool.openDevice(new ThinId(id), sizeBytes, false, null);
+    return pool.openDevice(new ThinDeviceId(id), sizeBytes, false, null);
   }
 
   @Override

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.OperationsSuite;
-import io.lumeo.pools.ExportController;
+import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
@@ -52,13 +52,13 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
       implements Fixture {
     @Override
     public StorageSystem system() {
-      return system(() -> new PoolHandle(volumes, ExportController.NONE).nonClosingView());
+      return system(() -> new PoolHandle(volumes, NbdExportController.NONE).nonClosingView());
     }
 
     /// Dies at the second step of completing a copy.
     StorageSystem dyingHalfway() {
       return system(() ->
-          new PoolHandle(volumes, ExportController.NONE) {
+          new PoolHandle(volumes, NbdExportController.NONE) {
             @Override
             public void relabel(
                 io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags) {

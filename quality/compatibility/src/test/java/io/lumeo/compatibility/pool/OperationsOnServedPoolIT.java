@@ -8,7 +8,7 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.compatibility.lvm.PartitionedDisk;
 import io.lumeo.server.InProcessCli;
-import io.lumeo.service.client.DirectoryPoolSystem;
+import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.local.NbdVolumeInspector;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
@@ -76,7 +76,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       implements Fixture {
     @Override
     public StorageSystem system() {
-      return new DirectoryPoolSystem(
+      return new DirectoryPoolStorageSystem(
           "own",
           dir.resolve("pool"),
           NbdVolumeInspector.create(LocalCommandRunner.direct(), false),

@@ -16,7 +16,7 @@ import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
@@ -65,7 +65,7 @@ class PoolStateInteropIT {
     OpenPool.format(metadata, 8 * MIB, data, 32 * MIB, BLOCK);
     String written;
     try (var open = OpenPool.on(metadata, data)) {
-      open.pool().createThin(new ThinId(0));
+      open.pool().createThin(new ThinDeviceId(0));
       open.pool().extendData(128 * MIB);
       open.pool().extendMetadata(32 * MIB);
       try (var device = open.device(0, SIZE)) {
@@ -106,8 +106,8 @@ class PoolStateInteropIT {
     ThinTools.expectClean(metadata);
     try (var open = OpenPool.on(metadata, data)) {
       assertThat(open.pool().statusLine()).contains("/8192 1024/2048 ");
-      open.pool().delete(new ThinId(0));
-      open.pool().createThin(new ThinId(1));
+      open.pool().delete(new ThinDeviceId(0));
+      open.pool().createThin(new ThinDeviceId(1));
       try (var device = open.device(1, 128 * MIB)) {
         device.write(0, MemorySegment.ofArray(new byte[(int) (127 * MIB)]));
       }
@@ -121,9 +121,9 @@ class PoolStateInteropIT {
     var blocks = new MemoryDevice(32 * MIB);
     ThinPool.format(failing, blocks, BLOCK);
     var pool = ThinPool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
-    pool.createThin(new ThinId(0));
+    pool.createThin(new ThinDeviceId(0));
     pool.commit();
-    pool.createThin(new ThinId(1));
+    pool.createThin(new ThinDeviceId(1));
     failing.inject(DiskFault.atNth(DiskFault.Operation.WRITE, 1));
     assertThatThrownBy(pool::commit).isInstanceOf(IOException.class);
     failing.inject(DiskFault.NONE);
@@ -139,7 +139,7 @@ class PoolStateInteropIT {
     try (var open = OpenPool.on(metadata, data)) {
       assertThat(open.pool().status().mode()).isEqualTo(PoolMode.READ_ONLY);
       assertThat(open.pool().statusLine()).contains(" ro ").contains(" needs_check ");
-      assertThatThrownBy(() -> open.pool().createThin(new ThinId(5)))
+      assertThatThrownBy(() -> open.pool().createThin(new ThinDeviceId(5)))
           .isInstanceOf(StorageException.class);
       assertThat(open.pool().devices()).hasSize(1);
     }
@@ -149,7 +149,7 @@ class PoolStateInteropIT {
       kernel.message("create_thin 5");
     }
     try (var open = OpenPool.on(metadata, data)) {
-      open.pool().createThin(new ThinId(6));
+      open.pool().createThin(new ThinDeviceId(6));
       assertThat(open.pool().devices()).hasSize(3);
     }
     ThinTools.expectClean(metadata);
@@ -190,7 +190,7 @@ class PoolStateInteropIT {
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {
       open.pool().extendMetadata(16 * MIB);
-      open.pool().createSnapshot(new ThinId(2000), new ThinId(0));
+      open.pool().createSnapshot(new ThinDeviceId(2000), new ThinDeviceId(0));
       device.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(8), (int) MIB)));
       device.flush();
       assertThat(open.pool().status().mode()).isEqualTo(PoolMode.WRITE);
@@ -212,7 +212,7 @@ class PoolStateInteropIT {
     try (var open = OpenPool.on(files.metadata(), files.data())) {
       var pool = open.pool();
       pool.setOptions(pool.options().withErrorIfNoSpace(true));
-      pool.createThin(new ThinId(0));
+      pool.createThin(new ThinDeviceId(0));
       try (var device = open.device(0, USED_UP_SIZE)) {
         for (long at = 0; at < MAPPED; at += BLOCK) {
           device.write(at, MemorySegment.ofArray(new byte[512]).fill((byte) 7));
@@ -232,7 +232,7 @@ class PoolStateInteropIT {
 
   private static void snapshotAndWriteForEver(ThinPool pool, ThinDevice device) throws IOException {
     for (int snapshot = 1; ; snapshot++) {
-      pool.createSnapshot(new ThinId(snapshot), new ThinId(0));
+      pool.createSnapshot(new ThinDeviceId(snapshot), new ThinDeviceId(0));
       for (long leaf = 0; leaf < MAPPED; leaf += LEAF_DISTANCE) {
         device.write(leaf, MemorySegment.ofArray(new byte[512]).fill((byte) snapshot));
       }
@@ -288,7 +288,7 @@ class PoolStateInteropIT {
     String ours;
     try (var open = OpenPool.on(metadata, data);
         var behind = FileDevice.open(origin, FileDevice.AccessMode.READ_ONLY);
-        var device = open.pool().openDevice(new ThinId(0), size, false, behind)) {
+        var device = open.pool().openDevice(new ThinDeviceId(0), size, false, behind)) {
       assertThat(DeviceContents.sha256(device)).isEqualTo(theirs);
       var piece = MemorySegment.ofArray(DeviceContents.random(new Random(5), 3000));
       device.write(5 * MIB + 77, piece);

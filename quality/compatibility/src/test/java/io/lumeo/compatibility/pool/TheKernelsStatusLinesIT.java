@@ -14,7 +14,7 @@ import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -107,9 +107,9 @@ class TheKernelsStatusLinesIT {
     var blocks = new MemoryDevice(DATA);
     ThinPool.format(failing, blocks, BLOCK);
     var pool = ThinPool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
-    pool.createThin(new ThinId(0));
+    pool.createThin(new ThinDeviceId(0));
     pool.commit();
-    pool.createThin(new ThinId(1));
+    pool.createThin(new ThinDeviceId(1));
     failing.inject(DiskFault.atNth(DiskFault.Operation.WRITE, 1));
     assertThatThrownBy(pool::commit).isInstanceOf(IOException.class);
     failing.inject(DiskFault.NONE);
@@ -179,7 +179,7 @@ class TheKernelsStatusLinesIT {
   }
 
   private void writeSomething(ThinPool pool, int lengthBytes) throws IOException {
-    try (var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
+    try (var device = pool.openDevice(new ThinDeviceId(0), 2 * DATA, false, null)) {
       device.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(1), lengthBytes)));
       device.flush();
     }
@@ -197,7 +197,7 @@ class TheKernelsStatusLinesIT {
     try (var metadataFile = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var dataFile = FileDevice.open(data, FileDevice.AccessMode.READ_WRITE);
         var pool = ThinPool.open(metadataFile, dataFile, options, PoolClock.system());
-        var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
+        var device = pool.openDevice(new ThinDeviceId(0), 2 * DATA, false, null)) {
       assertThatThrownBy(() -> device.write(DATA + BLOCK, MemorySegment.ofArray(new byte[512])))
           .isInstanceOf(StorageException.OutOfSpace.class);
       return pool.statusLine();

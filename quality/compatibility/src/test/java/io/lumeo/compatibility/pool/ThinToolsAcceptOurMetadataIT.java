@@ -9,7 +9,7 @@ import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -49,18 +49,18 @@ class ThinToolsAcceptOurMetadataIT {
     try (var open = OpenPool.on(files.metadata(), files.data());
         var device = createThin(open, 1)) {
       write(device, 0, 300);
-      open.pool().createSnapshot(new ThinId(2), new ThinId(1));
+      open.pool().createSnapshot(new ThinDeviceId(2), new ThinDeviceId(1));
       write(device, 100, 50);
-      open.pool().createSnapshot(new ThinId(3), new ThinId(1));
+      open.pool().createSnapshot(new ThinDeviceId(3), new ThinDeviceId(1));
       write(device, 400, 20);
       device.discard(0, 10L * BLOCK);
-      open.pool().createThin(new ThinId(4));
+      open.pool().createThin(new ThinDeviceId(4));
       open.pool().setTransactionId(0, 9);
     }
   }
 
   private static ThinDevice createThin(OpenPool open, int id) throws IOException {
-    open.pool().createThin(new ThinId(id));
+    open.pool().createThin(new ThinDeviceId(id));
     return open.device(id, SIZE);
   }
 
@@ -126,7 +126,7 @@ class ThinToolsAcceptOurMetadataIT {
       assertThat(open.pool().status().transactionId()).isEqualTo(9);
       assertThat(DeviceContents.crc32c(device)).isEqualTo(before);
       write(device, 0, 30);
-      open.pool().delete(new ThinId(1));
+      open.pool().delete(new ThinDeviceId(1));
     }
     ThinTools.expectClean(restored);
     try (var kernel = KernelPool.activate(restored, files.data(), BLOCK)) {
@@ -190,7 +190,7 @@ class ThinToolsAcceptOurMetadataIT {
   void thinDeltaMatchesLumeoSnapshotDelta() throws IOException {
     try (var volumes = ThinVolumeManager.open(files, null)) {
       for (int id = 1; id <= 4; id++) {
-        volumes.freeze(new ThinId(id));
+        volumes.freeze(new ThinDeviceId(id));
       }
     }
     for (var pair : List.of(List.of(2, 3), List.of(3, 2), List.of(3, 1), List.of(4, 1))) {
@@ -244,7 +244,7 @@ class ThinToolsAcceptOurMetadataIT {
         var device = open.device(1, SIZE)) {
       open.pool().reserveMetadataSnapshot();
       write(device, 500, 100);
-      open.pool().delete(new ThinId(4));
+      open.pool().delete(new ThinDeviceId(4));
       device.flush();
       String held =
           ThinTools.tool("thin_dump").run("-m", files.metadata()).expectSuccess().stdout();

@@ -7,7 +7,7 @@ import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolProgressMonitor;
-import io.lumeo.thin.ThinId;
+import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -99,7 +99,7 @@ class WeAcceptTheKernelsPoolIT {
     try (var open = OpenPool.on(files.metadata(), files.data());
         var first = open.device(1, SIZE);
         var second = open.device(2, SIZE)) {
-      assertThat(open.pool().exists(new ThinId(0))).isFalse();
+      assertThat(open.pool().exists(new ThinDeviceId(0))).isFalse();
       assertThat(DeviceContents.sha256(first)).isEqualTo(snapshot);
       assertThat(DeviceContents.sha256(second)).isEqualTo(ours);
       FileSystemImage.expectFiles(
@@ -127,7 +127,7 @@ class WeAcceptTheKernelsPoolIT {
           DeviceContents.save(second, content.resolveSibling("kernel.ext4")),
           content,
           content.resolveSibling("kernel-files"));
-      open.pool().createSnapshot(new ThinId(2), new ThinId(1));
+      open.pool().createSnapshot(new ThinDeviceId(2), new ThinDeviceId(1));
       first.write(0, MemorySegment.ofArray(DeviceContents.random(new Random(4), (int) (20 * MIB))));
       first.discard(25 * MIB, 25 * MIB);
       assertThat(DeviceContents.sha256(second)).isEqualTo(snapshot);
@@ -160,7 +160,7 @@ class WeAcceptTheKernelsPoolIT {
         var snapshot = open.device(1, SIZE)) {
       assertThat(DeviceContents.read(snapshot, 3 * MIB, 1 << 20))
           .isEqualTo(Files.readAllBytes(payload));
-      open.pool().delete(new ThinId(0));
+      open.pool().delete(new ThinDeviceId(0));
     }
     ThinTools.expectClean(files.metadata());
   }

@@ -168,7 +168,7 @@ public final class BackupRepository {
   /// @throws NotFound if the backup has already been deleted permanently
   public void restore(SnapshotBackup backup) throws StorageSystemException {
     try (var lock = lock(BackupRepositoryLock.Kind.COPY)) {
-      if (store.get(MANIFESTS + backup.id(), SnapshotManifest.MAX_BYTES).isEmpty()) {
+      if (store.get(MANIFESTS + backup.id(), SnapshotBackupManifest.MAX_BYTES).isEmpty()) {
         throw new NotFound(
             "%s has just been deleted permanently".formatted(backup.manifest().name()));
       }
@@ -268,7 +268,7 @@ public final class BackupRepository {
     store.put(CHUNKS + checksum, content);
   }
 
-  SnapshotBackup putManifest(SnapshotManifest manifest) throws StorageSystemException {
+  SnapshotBackup putManifest(SnapshotBackupManifest manifest) throws StorageSystemException {
     var json = Json.write(manifest);
     var backup = new SnapshotBackup(Sha256.hex(json), manifest);
     store.delete(MANIFESTS + backup.id() + TRASH); // the same snapshot gives the same id again
@@ -277,7 +277,7 @@ public final class BackupRepository {
   }
 
   /// Reads the index of a backup.
-  List<BackupChunk> chunks(SnapshotManifest manifest) throws StorageSystemException {
+  List<BackupChunk> chunks(SnapshotBackupManifest manifest) throws StorageSystemException {
     var key = CHUNKS + manifest.index();
     long size = manifest.sizeBytes();
     return ChunkIndexCodec.decode(
@@ -289,7 +289,7 @@ public final class BackupRepository {
         .orElseThrow(() -> damaged(key, "is not a valid index for " + manifest.name()));
   }
 
-  byte[] content(BackupChunk chunk, SnapshotManifest manifest) throws StorageSystemException {
+  byte[] content(BackupChunk chunk, SnapshotBackupManifest manifest) throws StorageSystemException {
     return damageMarkers().read(chunk.checksum(), chunk.lengthBytes(manifest.sizeBytes()));
   }
 
@@ -342,10 +342,10 @@ public final class BackupRepository {
     return found;
   }
 
-  private SnapshotManifest manifest(String id) throws StorageSystemException {
-    var json = readVerified(MANIFESTS + id, SnapshotManifest.MAX_BYTES);
+  private SnapshotBackupManifest manifest(String id) throws StorageSystemException {
+    var json = readVerified(MANIFESTS + id, SnapshotBackupManifest.MAX_BYTES);
     try {
-      return JsonRecordMapper.fromStoredTree(Json.read("it", json), SnapshotManifest.class);
+      return JsonRecordMapper.fromStoredTree(Json.read("it", json), SnapshotBackupManifest.class);
     } catch (InvalidJsonException e) {
       throw new CommandFailed(
           ("%s/%s is not a valid manifest (%s); if a newer version of Lumeo wrote it, use"

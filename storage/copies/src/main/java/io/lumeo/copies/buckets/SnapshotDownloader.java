@@ -2,7 +2,7 @@ package io.lumeo.copies.buckets;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.TargetSpaceChecker;
@@ -30,7 +30,7 @@ import java.util.TreeSet;
 /// bucket is only read.
 public final class SnapshotDownloader {
   private final BackupRepository bucket;
-  private final SnapshotManifest manifest;
+  private final SnapshotBackupManifest manifest;
   private final StorageSystem target;
   private final Pool pool;
   private final TargetSpaceChecker targetSpace;
@@ -89,7 +89,7 @@ public final class SnapshotDownloader {
   ///
   /// @param name its name, unless a resumed download already has another
   /// @throws StorageSystemException.OutOfSpace if it does not fit; thrown before the pool is full
-  public CopyResult download(
+  public SnapshotCopyResult download(
       String name, SnapshotCopier.ChangeApplier applier, ProgressMonitor progress)
       throws StorageSystemException {
     var chunks = bucket.chunks(manifest);
@@ -97,7 +97,7 @@ public final class SnapshotDownloader {
     var complete = existing().orElse(null);
     if (complete != null) {
       if (matches(complete.uuid(), chunks, progress)) {
-        return new CopyResult(
+        return new SnapshotCopyResult(
             complete.uuid(), complete.name(), 0, Optional.empty(), true, List.of());
       }
       applier.applyOrThrow(
@@ -112,7 +112,7 @@ public final class SnapshotDownloader {
     if (resumable != null) {
       long fetched = resumable.readOnly() ? 0 : fetchAll(resumable.uuid(), chunks, true, progress);
       if (completeOrDelete(resumable.uuid(), chunks, applier, progress)) {
-        return new CopyResult(
+        return new SnapshotCopyResult(
             resumable.uuid(), actualName, fetched, Optional.empty(), false, warnings);
       }
       warnings.add(
@@ -129,7 +129,7 @@ public final class SnapshotDownloader {
                   + " then retry")
               .formatted(target.name(), bucket.name()));
     }
-    return new CopyResult(volume, actualName, fetched, Optional.empty(), false, warnings);
+    return new SnapshotCopyResult(volume, actualName, fetched, Optional.empty(), false, warnings);
   }
 
   /// Returns whether the copy equals the backup, and so was completed.

@@ -132,7 +132,7 @@ public final class SnapshotUploader {
     }
   }
 
-  private boolean isIntact(SnapshotManifest backup, Map<String, Long> stored)
+  private boolean isIntact(SnapshotBackupManifest backup, Map<String, Long> stored)
       throws StorageSystemException {
     try {
       return bucket.chunks(backup).stream().allMatch(chunk -> stored.containsKey(chunk.checksum()));
@@ -185,7 +185,7 @@ public final class SnapshotUploader {
 
   /// The backup closest in time whose snapshot still exists. Never this snapshot's own backup: no
   /// delta would show that it was made writable and modified since.
-  private Optional<SnapshotManifest> base() throws StorageSystemException {
+  private Optional<SnapshotBackupManifest> base() throws StorageSystemException {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     return bucket.contents().backups().stream()
         .map(SnapshotBackup::manifest)
@@ -198,7 +198,7 @@ public final class SnapshotUploader {
         .min(Comparator.comparing(backup -> Duration.between(backup.takenAt(), takenAt).abs()));
   }
 
-  private boolean isBase(Volume candidate, SnapshotManifest backup) {
+  private boolean isBase(Volume candidate, SnapshotBackupManifest backup) {
     return candidate.isSnapshot()
         && candidate.readOnly()
         && candidate.pool().equals(snapshot.pool())
@@ -208,7 +208,7 @@ public final class SnapshotUploader {
   }
 
   /// The slots that may differ, including all from the last slot of a smaller base onward.
-  private Set<Long> changedSince(SnapshotManifest base, NavigableSet<Long> mapped)
+  private Set<Long> changedSince(SnapshotBackupManifest base, NavigableSet<Long> mapped)
       throws StorageSystemException {
     var changed = new HashSet<Long>();
 
@@ -231,15 +231,15 @@ public final class SnapshotUploader {
     return BackupChunk.extents(slot.getKey(), slot.getValue(), snapshot.sizeBytes());
   }
 
-  private SnapshotManifest manifest(String name, Collection<BackupChunk> chunks, String index)
+  private SnapshotBackupManifest manifest(String name, Collection<BackupChunk> chunks, String index)
       throws StorageSystemException {
     var origin = SnapshotCopier.originOf(snapshot);
     var volume = SnapshotCopier.volumeName(inventory, snapshot);
-    return new SnapshotManifest(
-        SnapshotManifest.FORMAT,
-        SnapshotManifest.sanitizeName(volume),
+    return new SnapshotBackupManifest(
+        SnapshotBackupManifest.FORMAT,
+        SnapshotBackupManifest.sanitizeName(volume),
         origin,
-        SnapshotManifest.sanitizeName(name),
+        SnapshotBackupManifest.sanitizeName(name),
         snapshot.uuid(),
         SnapshotCopier.takenAt(snapshot),
         snapshot.sizeBytes(),

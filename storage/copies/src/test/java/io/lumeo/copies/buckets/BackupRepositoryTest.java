@@ -8,7 +8,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.copies.CopyResult;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Busy;
@@ -142,7 +142,7 @@ class BackupRepositoryTest {
     write(SLOT);
     var other = upload(snapshot("tuesday")).backup().manifest();
     var forged =
-        new SnapshotManifest(
+        new SnapshotBackupManifest(
             other.format(),
             other.volume(),
             other.volumeUuid(),
@@ -402,7 +402,7 @@ class BackupRepositoryTest {
     for (var hostile :
         List.of(
             "[".repeat(1000),
-            json + " ".repeat(SnapshotManifest.MAX_BYTES),
+            json + " ".repeat(SnapshotBackupManifest.MAX_BYTES),
             json.replace("\"format\":1", "\"format\":2"),
             json.replace("monday", "\\u001b[2J"),
             json.replace("monday", "--force"),
@@ -517,7 +517,7 @@ class BackupRepositoryTest {
         bucket, copy, to, to.contents(), to.contents().pool("thin").orElseThrow());
   }
 
-  private CopyResult download(SnapshotBackup copy, InMemoryStorageSystem to)
+  private SnapshotCopyResult download(SnapshotBackup copy, InMemoryStorageSystem to)
       throws StorageSystemException {
     return downloadOf(copy, to).download("back", APPLIER, NONE);
   }

@@ -39,8 +39,8 @@ public final class CloneBasedInspector {
     /// Runs the requested checks on the clone.
     ///
     /// @throws StorageSystemException if the clone cannot be attached or inspected
-    InspectionReport inspectClone(
-        String inspection, Volume clone, InspectionRequest request, ProgressMonitor progress)
+    SnapshotInspectionReport inspectClone(
+        String inspection, Volume clone, SnapshotInspectionRequest request, ProgressMonitor progress)
         throws StorageSystemException;
   }
 
@@ -75,7 +75,7 @@ public final class CloneBasedInspector {
   /// Clones the snapshot, inspects the clone and removes it.
   ///
   /// @throws StorageSystemException if the clone cannot be created, inspected or removed
-  public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress)
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var name = PREFIX + ids.get().shortId();
     var plan =
@@ -92,8 +92,8 @@ public final class CloneBasedInspector {
     }
   }
 
-  private InspectionReport inspectClone(
-      String inspection, InspectionRequest request, ProgressMonitor progress)
+  private SnapshotInspectionReport inspectClone(
+      String inspection, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     var inventory = system.basicInventory();
     var sized =

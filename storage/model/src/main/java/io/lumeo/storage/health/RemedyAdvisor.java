@@ -5,7 +5,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -49,7 +49,7 @@ public final class RemedyAdvisor {
   private final Inventory inventory;
   private final PlanFunction planner;
   private final List<String> options;
-  private final Map<String, SnapshotSpace> spaces;
+  private final Map<String, ReclaimableSnapshotSpace> spaces;
   private final HostShell shell;
   private final Map<ProblemCode, Double> limits;
 
@@ -73,7 +73,7 @@ public final class RemedyAdvisor {
       Inventory inventory,
       PlanFunction planner,
       List<String> options,
-      Map<String, SnapshotSpace> spaces,
+      Map<String, ReclaimableSnapshotSpace> spaces,
       HostShell shell,
       Map<ProblemCode, Double> limits) {
     this.limits = limits;
@@ -87,7 +87,7 @@ public final class RemedyAdvisor {
   /// A copy that also recommends deleting the snapshot that frees the most space.
   ///
   /// @param counted the exclusive space of snapshots, by UUID
-  public RemedyAdvisor withSnapshotSpace(Map<String, SnapshotSpace> counted) {
+  public RemedyAdvisor withSnapshotSpace(Map<String, ReclaimableSnapshotSpace> counted) {
     return new RemedyAdvisor(inventory, planner, options, counted, shell, limits);
   }
 
@@ -258,7 +258,7 @@ public final class RemedyAdvisor {
   /// A volume's exclusive bytes, if its system or the agent has measured them.
   private Optional<Long> exclusiveBytes(Volume volume) {
     return Optional.ofNullable(volume.attributes().exclusiveBytes())
-        .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(SnapshotSpace::uniqueBytes));
+        .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(ReclaimableSnapshotSpace::uniqueBytes));
   }
 
   private boolean hasNewer(Volume snapshot) {
@@ -392,7 +392,7 @@ public final class RemedyAdvisor {
 
   /// A copy of the remedy whose command reaches this system.
   public Remedy targeted(Remedy remedy) {
-    return new RemedyTarget(options, shell).applyTo(remedy);
+    return new RemedyCommandTarget(options, shell).applyTo(remedy);
   }
 
   private double limit(ProblemCode code) {

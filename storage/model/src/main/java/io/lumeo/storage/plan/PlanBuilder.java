@@ -87,7 +87,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Adds the steps that change a volume's name and tags.
   ///
   /// @throws StorageSystemException if the driver rejects the update
-  protected abstract void update(VolumeUpdate update) throws StorageSystemException;
+  protected abstract void update(VolumeNameAndTagUpdate update) throws StorageSystemException;
 
   /// Adds the steps that delete a volume permanently.
   ///
@@ -381,7 +381,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     VolumeTags.checkNotInTrash(volume.tags());
     var naming = claim(change.newName(), volume.owner(), volume.uuid(), volume.tags());
     update(
-        new VolumeUpdate(
+        new VolumeNameAndTagUpdate(
             "rename '%s' to '%s'".formatted(from, to), volume, naming.storedName(), naming.tags()));
     return expect("'%s' is renamed to '%s'", from, to)
         .note("existing connections are not affected; new connections must use the new name");
@@ -418,7 +418,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   final B retag(String title, VolumeRef volume, SortedSet<String> tags)
       throws StorageSystemException {
-    update(new VolumeUpdate(title, volume, volume.storedName(), tags));
+    update(new VolumeNameAndTagUpdate(title, volume, volume.storedName(), tags));
     return self();
   }
 

@@ -33,7 +33,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
       var naming = claimTrashName(volume, tags);
       naming.tags().add(VolumeTags.trash(volume.name()));
       plan.update(
-          new VolumeUpdate(
+          new VolumeNameAndTagUpdate(
               "move '%s' to the trash".formatted(name),
               volume,
               naming.storedName(),
@@ -70,7 +70,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     naming.tags().removeIf(VolumeTags::isTrashTag);
     var name = plan.displayName(former);
     plan.update(
-        new VolumeUpdate(
+        new VolumeNameAndTagUpdate(
             "restore '%s' from the trash".formatted(name),
             volume,
             naming.storedName(),

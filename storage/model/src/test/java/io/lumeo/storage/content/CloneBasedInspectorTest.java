@@ -32,9 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CloneBasedInspectorTest {
   private static final PlanId ID = PlanId.generate(Instant.EPOCH, new Random(1));
-  private static final InspectionReport RESULT = new InspectionReport(List.of(), List.of());
-  private static final InspectionRequest REQUEST =
-      new InspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
+  private static final SnapshotInspectionReport RESULT = new SnapshotInspectionReport(List.of(), List.of());
+  private static final SnapshotInspectionRequest REQUEST =
+      new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
 
   @TempDir Path directory;
   private final List<String> cleaned = new ArrayList<>();
@@ -142,7 +142,7 @@ class CloneBasedInspectorTest {
     }
 
     @Override
-    public InspectionReport inspect(InspectionRequest request, ProgressMonitor progress) {
+    public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress) {
       throw new AssertionError();
     }
   }

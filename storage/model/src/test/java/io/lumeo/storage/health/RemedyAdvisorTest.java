@@ -12,7 +12,7 @@ import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
@@ -82,9 +82,9 @@ public class RemedyAdvisorTest {
         new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
     var spaces =
         Map.of(
-            "a", new SnapshotSpace("a", 20 * MIB, 0),
-            "b", new SnapshotSpace("b", 30 * MIB, 0),
-            "newest", new SnapshotSpace("newest", 90 * MIB, 0));
+            "a", new ReclaimableSnapshotSpace("a", 20 * MIB, 0),
+            "b", new ReclaimableSnapshotSpace("b", 30 * MIB, 0),
+            "newest", new ReclaimableSnapshotSpace("newest", 90 * MIB, 0));
     assertThat(
             new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of())
                 .withSnapshotSpace(spaces)
@@ -107,7 +107,7 @@ public class RemedyAdvisorTest {
         new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
     says(
         new RemedyAdvisor(inventory, RemedyAdvisorTest::plan, List.of())
-            .withSnapshotSpace(Map.of("b", new SnapshotSpace("b", 1, 0)))
+            .withSnapshotSpace(Map.of("b", new ReclaimableSnapshotSpace("b", 1, 0)))
             .freeSpace(THIN),
         "extend-pool-data vg/thin 1200M",
         "The trash still uses space: purge it, or delete with --now to free space immediately.",
@@ -336,12 +336,12 @@ public class RemedyAdvisorTest {
             thin("large", "web", 4),
             thin("old", "web", 3),
             thin("newest", "web", 5));
-    var spaces = new HashMap<String, SnapshotSpace>();
+    var spaces = new HashMap<String, ReclaimableSnapshotSpace>();
     for (var name : List.of("held", "hourly", "newest")) {
-      spaces.put(name, new SnapshotSpace(name, 90 * MIB, 0));
+      spaces.put(name, new ReclaimableSnapshotSpace(name, 90 * MIB, 0));
     }
-    spaces.put("large", new SnapshotSpace("large", 30 * MIB, 0));
-    spaces.put("old", new SnapshotSpace("old", 20 * MIB, 0));
+    spaces.put("large", new ReclaimableSnapshotSpace("large", 30 * MIB, 0));
+    spaces.put("old", new ReclaimableSnapshotSpace("old", 20 * MIB, 0));
     var advisor =
         new RemedyAdvisor(
                 new Inventory(

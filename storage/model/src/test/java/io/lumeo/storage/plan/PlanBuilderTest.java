@@ -7,7 +7,7 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.AlreadyExists;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import io.lumeo.storage.StorageSystemException.Refused;
-import io.lumeo.storage.naming.ExportNameResolver;
+import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
@@ -136,7 +136,7 @@ class PlanBuilderTest {
     snapshot("b", "s");
     assertThat(trash().restore(new Change.RestoreFromTrash(uuid)).steps())
         .singleElement()
-        .matches(VolumeUpdate::leavesTrash);
+        .matches(VolumeNameAndTagUpdate::leavesTrash);
     assertThat(stored.get(uuid).name()).isEqualTo("s");
   }
 
@@ -146,7 +146,7 @@ class PlanBuilderTest {
     var second = snapshot("b", "s");
     var only = snapshot("b", "t");
     snapshot("a", "b");
-    var names = new ExportNameResolver(List.copyOf(stored.values()));
+    var names = new NbdExportNameResolver(List.copyOf(stored.values()));
     assertThat(names.find("a@s")).contains(first);
     assertThat(names.find("t")).contains(only);
     assertThat(names.find("b")).contains(stored.get("b"));
@@ -195,7 +195,7 @@ class PlanBuilderTest {
     return new TreeSet<>(List.of(tags));
   }
 
-  private final class Builder extends PlanBuilder<VolumeUpdate, Builder> {
+  private final class Builder extends PlanBuilder<VolumeNameAndTagUpdate, Builder> {
     Builder() {
       super(ID);
     }
@@ -211,7 +211,7 @@ class PlanBuilderTest {
     }
 
     @Override
-    protected void update(VolumeUpdate update) {
+    protected void update(VolumeNameAndTagUpdate update) {
       var old = update.volume();
       stored.put(
           old.uuid(),

@@ -3,12 +3,12 @@ package io.lumeo.cluster.master.files;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -34,8 +34,8 @@ final class FileGarbageCollector {
   /// A segment that awaits erasure coding is sealed after this idle time, even if it is not full.
   private static final Duration IDLE_SEAL_TIMEOUT = Duration.ofHours(1);
 
-  private final LeaderTerm term;
-  private final SegmentAllocator allocator;
+  private final LeaderTermContext term;
+  private final FileSegmentAllocator allocator;
 
   /// The time at which each pending upload was last renewed or first seen by this leader.
   private final Map<Long, Long> renewedNanos = new HashMap<>();
@@ -44,7 +44,7 @@ final class FileGarbageCollector {
   private boolean started;
   private long scans;
 
-  FileGarbageCollector(LeaderTerm term, SegmentAllocator allocator) {
+  FileGarbageCollector(LeaderTermContext term, FileSegmentAllocator allocator) {
     this.term = term;
     this.allocator = allocator;
   }
@@ -70,7 +70,7 @@ final class FileGarbageCollector {
     return proposeAll(
         files().unsealedSegments().stream()
             .filter(it -> !it.busy() && it.segment().redundancy().erasureCoding() != null)
-            .map(it -> new FileChange.SealSegment(it.segment().id()))
+            .map(it -> new ClusterFileChange.SealSegment(it.segment().id()))
             .toList());
   }
 
@@ -87,7 +87,7 @@ final class FileGarbageCollector {
       return ClusterFutures.done();
     }
     var step =
-        page.due() ? propose(new FileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
+        page.due() ? propose(new ClusterFileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
     var rest = new CompletableFuture<Ack>();
     // Completes in a new task, because chaining thousands of pages could overflow the stack.
     term.onComplete(
@@ -99,30 +99,30 @@ final class FileGarbageCollector {
 
   private CompletableFuture<Ack> abortIdleUploads() {
     var uploads = files().idleUploads(term.loop().now());
-    return proposeAll(uploads.stream().map(id -> new FileChange.AbortUpload(id, true)).toList());
+    return proposeAll(uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
   }
 
   private CompletableFuture<Ack> sweep() {
     return proposeAll(expiredUploadChanges()).thenCompose(_ -> proposeAll(segmentChanges()));
   }
 
-  private List<FileChange> expiredUploadChanges() {
+  private List<ClusterFileChange> expiredUploadChanges() {
     var pendingUploads = files().pendingUploads();
     renewedNanos.keySet().retainAll(pendingUploads);
     var timeout = term.timings().lease().multipliedBy(UPLOAD_TIMEOUT_LEASES);
-    var changes = new ArrayList<FileChange>();
+    var changes = new ArrayList<ClusterFileChange>();
     for (long uploadId : pendingUploads) {
       if (term.hasElapsed(timeout, renewedNanos.computeIfAbsent(uploadId, _ -> term.nanos()))) {
         LOG.log(Level.INFO, "discarding an upload whose client stopped responding");
-        changes.add(new FileChange.DiscardPendingUpload(uploadId));
+        changes.add(new ClusterFileChange.DiscardPendingUpload(uploadId));
       }
     }
     return changes;
   }
 
-  private List<FileChange> segmentChanges() {
-    var changes = new ArrayList<FileChange>();
-    files().sparseSegments(true).forEach(id -> changes.add(new FileChange.DropSegment(id)));
+  private List<ClusterFileChange> segmentChanges() {
+    var changes = new ArrayList<ClusterFileChange>();
+    files().sparseSegments(true).forEach(id -> changes.add(new ClusterFileChange.DropSegment(id)));
     for (var unsealed : files().unsealedSegments()) {
       long id = unsealed.segment().id();
       if (term.state().lease(FileSegment.volume(id)).isPresent() || allocator.isReserved(id)) {
@@ -131,10 +131,10 @@ final class FileGarbageCollector {
       // Drop an empty segment without waiting for recovery, which never ends if its replicas are
       // lost.
       if (unsealed.empty()) {
-        changes.add(new FileChange.DropSegment(id));
+        changes.add(new ClusterFileChange.DropSegment(id));
       } else if (!unsealed.busy()
           && (unsealed.full() || unsealed.sparse() || isIdleAwaitingEncoding(unsealed))) {
-        changes.add(new FileChange.SealSegment(id));
+        changes.add(new ClusterFileChange.SealSegment(id));
       }
     }
     return changes;
@@ -145,14 +145,14 @@ final class FileGarbageCollector {
         && unsealed.writtenAt().plus(IDLE_SEAL_TIMEOUT).isBefore(term.loop().now());
   }
 
-  private CompletableFuture<Ack> proposeAll(List<? extends FileChange> changes) {
+  private CompletableFuture<Ack> proposeAll(List<? extends ClusterFileChange> changes) {
     return ClusterFutures.all(changes.stream().map(this::propose).toList());
   }
 
   /// Ignores rejections, which only mean that a concurrent change won.
-  private CompletableFuture<Ack> propose(FileChange change) {
+  private CompletableFuture<Ack> propose(ClusterFileChange change) {
     return ClusterFutures.recover(
-        term.commit(new MetadataCommand.ChangeFiles(0, change, term.loop().now())),
+        term.commit(new ClusterMetadataCommand.ChangeFiles(0, change, term.loop().now())),
         failure ->
             failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }

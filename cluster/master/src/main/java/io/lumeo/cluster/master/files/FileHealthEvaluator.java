@@ -2,10 +2,10 @@ package io.lumeo.cluster.master.files;
 
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.protocol.ExtentSlot;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileHealth;
-import io.lumeo.cluster.protocol.files.FileHealth.State;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth.State;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class FileHealthEvaluator {
     this.repairer = repairer;
   }
 
-  FileHealth evaluate(FileVersion file) {
+  ClusterFileHealth evaluate(FileVersion file) {
     var worst = State.HEALTHY;
     long erasureCodedBytes = 0;
     long lostBytes = 0;
@@ -47,22 +47,22 @@ final class FileHealthEvaluator {
       missing.addAll(segmentHealth.missingFragments());
     }
     var named = missing.stream().limit(MAX_LISTED_FRAGMENTS).toList();
-    return new FileHealth(file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
+    return new ClusterFileHealth(file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
   }
 
-  FileRequest.UnhealthyFilePage listUnhealthy(long afterId) {
+  ClusterFileRequest.UnhealthyFilePage listUnhealthy(long afterId) {
     var page = files.versions(afterId, VERSIONS_PER_PAGE);
-    var found = new ArrayList<FileHealth>();
+    var found = new ArrayList<ClusterFileHealth>();
     for (var file : page) {
       var health = evaluate(file);
       if (health.state() != State.HEALTHY) {
         found.add(health);
       }
       if (found.size() == FILES_PER_PAGE) {
-        return new FileRequest.UnhealthyFilePage(found, file.id());
+        return new ClusterFileRequest.UnhealthyFilePage(found, file.id());
       }
     }
-    return new FileRequest.UnhealthyFilePage(
+    return new ClusterFileRequest.UnhealthyFilePage(
         found, page.size() < VERSIONS_PER_PAGE ? 0 : page.getLast().id());
   }
 
@@ -73,12 +73,12 @@ final class FileHealthEvaluator {
       return new SegmentHealth(state(up, 1, segment.redundancy().replicas()), false, List.of());
     }
     var missing =
-        stripe.fragments().stream().filter(it -> upReplicas(it) == 0).map(ExtentSlot::pid).toList();
+        stripe.fragments().stream().filter(it -> upReplicas(it) == 0).map(ExtentMapEntry::pid).toList();
     int all = stripe.fragments().size();
     return new SegmentHealth(state(all - missing.size(), stripe.data(), all), true, missing);
   }
 
-  private long upReplicas(ExtentSlot extent) {
+  private long upReplicas(ExtentMapEntry extent) {
     return repairer.isLost(extent.pid())
         ? 0
         : extent.current().stream().filter(replica -> !replica.down()).count();

@@ -4,15 +4,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.Optional;
@@ -25,18 +25,18 @@ public final class FileRequestHandler {
     R execute(FileMetadataView files) throws ClusterException;
   }
 
-  private final LeaderTerm term;
-  private final SegmentAllocator allocator;
+  private final LeaderTermContext term;
+  private final FileSegmentAllocator allocator;
   private final FileGarbageCollector collector;
   private final ErasureCodingScheduler erasureCoding;
   private final ReplicaRepairer repairer;
 
   public FileRequestHandler(
-      LeaderTerm term, ErasureCodingScheduler erasureCoding, ReplicaRepairer repairer) {
+      LeaderTermContext term, ErasureCodingScheduler erasureCoding, ReplicaRepairer repairer) {
     this.term = term;
     this.erasureCoding = erasureCoding;
     this.repairer = repairer;
-    allocator = new SegmentAllocator(term, repairer);
+    allocator = new FileSegmentAllocator(term, repairer);
     collector = new FileGarbageCollector(term, allocator);
     if (!term.state().files().isEmpty()) {
       collector.start();
@@ -44,58 +44,58 @@ public final class FileRequestHandler {
     }
   }
 
-  public CompletableFuture<? extends Record> handle(FileRequest<?> request) {
+  public CompletableFuture<? extends Record> handle(ClusterFileRequest<?> request) {
     collector.start();
     erasureCoding.start();
     return switch (request) {
-      case FileRequest.ApplyChange(var id, var change) -> change(id, change);
-      case FileRequest.Head(var path) -> read(files -> versionReply(files.head(path)));
-      case FileRequest.GetVersion(var id, _) -> read(files -> versionReply(files.version(id)));
-      case FileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
-      case FileRequest.LocateSpans(var id, var position) -> locate(id, position);
-      case FileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
-      case FileRequest.ListUploads page ->
-          read(files -> new FileRequest.UploadPage(files.uploads(page)));
-      case FileRequest.ListRules _ -> read(files -> new FileRequest.RuleList(files.rules()));
-      case FileRequest.GetProperty(var key) ->
-          read(files -> new FileRequest.PropertyValue(files.property(key).orElse(null)));
-      case FileRequest.ListProperties page -> read(files -> files.properties(page));
-      case FileRequest.GetTotals _ -> read(FileMetadataView::totals);
-      case FileRequest.GetHealth(var id) ->
+      case ClusterFileRequest.ApplyChange(var id, var change) -> change(id, change);
+      case ClusterFileRequest.Head(var path) -> read(files -> versionReply(files.head(path)));
+      case ClusterFileRequest.GetVersion(var id, _) -> read(files -> versionReply(files.version(id)));
+      case ClusterFileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
+      case ClusterFileRequest.LocateSpans(var id, var position) -> locate(id, position);
+      case ClusterFileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
+      case ClusterFileRequest.ListUploads page ->
+          read(files -> new ClusterFileRequest.UploadPage(files.uploads(page)));
+      case ClusterFileRequest.ListRules _ -> read(files -> new ClusterFileRequest.RuleList(files.rules()));
+      case ClusterFileRequest.GetProperty(var key) ->
+          read(files -> new ClusterFileRequest.PropertyValue(files.property(key).orElse(null)));
+      case ClusterFileRequest.ListProperties page -> read(files -> files.properties(page));
+      case ClusterFileRequest.GetTotals _ -> read(FileMetadataView::totals);
+      case ClusterFileRequest.GetHealth(var id) ->
           read(files ->
               new FileHealthEvaluator(files, repairer)
                   .evaluate(files.version(id).orElseThrow(() -> FileVersion.notFound(id))));
-      case FileRequest.ListUnhealthyFiles(var after) ->
+      case ClusterFileRequest.ListUnhealthyFiles(var after) ->
           read(files -> new FileHealthEvaluator(files, repairer).listUnhealthy(after));
-      case FileRequest.GetErasureCodingStatus _ ->
+      case ClusterFileRequest.GetErasureCodingStatus _ ->
           read(_ ->
               term.state()
                   .stripes()
                   .status(ClusterStatusBuilder.countByReason(erasureCoding.waitReasons())));
-      case FileRequest.SealForEncoding _ -> collector.sealForEncoding();
-      case FileRequest.RepairFragment(var pid) -> repairer.repairFragment(pid);
-      case FileRequest.AllocateSegment take ->
-          allocator.allocateForWrite(take).thenApply(FileRequest.SegmentAssignment::new);
-      case FileRequest.BeginAppend(var id) -> read(files -> beginAppend(files, id));
-      case FileRequest.RenewPendingUploads(var pendingUploads) ->
+      case ClusterFileRequest.SealForEncoding _ -> collector.sealForEncoding();
+      case ClusterFileRequest.RepairFragment(var pid) -> repairer.repairFragment(pid);
+      case ClusterFileRequest.AllocateSegment take ->
+          allocator.allocateForWrite(take).thenApply(ClusterFileRequest.SegmentAssignment::new);
+      case ClusterFileRequest.BeginAppend(var id) -> read(files -> beginAppend(files, id));
+      case ClusterFileRequest.RenewPendingUploads(var pendingUploads) ->
           collector.renewUploads(pendingUploads);
-      case FileRequest.Collect _ ->
+      case ClusterFileRequest.Collect _ ->
           collector.collectNow().thenCompose(_ -> read(FileMetadataView::totals));
-      case FileRequest.ClaimSparseSegment _ ->
-          completedFuture(new FileRequest.SegmentAssignment(allocator.claimForCompaction()));
-      case FileRequest.ListSpans(var id, var from) -> {
+      case ClusterFileRequest.ClaimSparseSegment _ ->
+          completedFuture(new ClusterFileRequest.SegmentAssignment(allocator.claimForCompaction()));
+      case ClusterFileRequest.ListSpans(var id, var from) -> {
         allocator.renewCompactionClaim(id);
         yield read(files -> files.spans(id, from));
       }
     };
   }
 
-  private CompletableFuture<FileRequest.ChangeReply> change(long id, FileChange change) {
+  private CompletableFuture<ClusterFileRequest.ChangeReply> change(long id, ClusterFileChange change) {
     var at = term.loop().now();
-    return term.propose(new MetadataCommand.ChangeFiles(id, change, at))
+    return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied -> {
           long createdId = applied.pids().getFirst();
-          return new FileRequest.ChangeReply(
+          return new ClusterFileRequest.ChangeReply(
               createdId, at, term.state().files().version(createdId).orElse(null));
         });
   }
@@ -103,8 +103,8 @@ public final class FileRequestHandler {
   /// Skips the leadership check for known versions. Their data is immutable and readers verify it,
   /// so a stale location costs only a retry, whereas the check would add a round trip to every
   /// read.
-  private CompletableFuture<FileRequest.SpanPage> locate(long version, long position) {
-    StateQuery<FileRequest.SpanPage> stateQuery = files -> files.locate(version, position);
+  private CompletableFuture<ClusterFileRequest.SpanPage> locate(long version, long position) {
+    StateQuery<ClusterFileRequest.SpanPage> stateQuery = files -> files.locate(version, position);
     return term.state().files().version(version).isPresent()
         ? execute(stateQuery)
         : read(stateQuery);
@@ -118,8 +118,8 @@ public final class FileRequestHandler {
             () -> new ClusterException(Code.LEASE_LOST, "segment " + id + " has been deleted"));
   }
 
-  private static FileRequest.VersionReply versionReply(Optional<FileVersion> version) {
-    return new FileRequest.VersionReply(version.orElse(null), false);
+  private static ClusterFileRequest.VersionReply versionReply(Optional<FileVersion> version) {
+    return new ClusterFileRequest.VersionReply(version.orElse(null), false);
   }
 
   private <R> CompletableFuture<R> read(StateQuery<R> stateQuery) {

@@ -3,17 +3,17 @@ package io.lumeo.cluster.master.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.membership.EnrollmentService;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.membership.MembershipManager;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -32,7 +32,7 @@ public final class AdminRequestHandler {
     R execute() throws ClusterException;
   }
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final VolumeChangeCoordinator changeCoordinator;
   private final VolumeSalvageService salvageService;
@@ -43,7 +43,7 @@ public final class AdminRequestHandler {
   private final Supplier<ClusterStatus> status;
 
   AdminRequestHandler(
-      LeaderTerm term,
+      LeaderTermContext term,
       VolumeChangeCoordinator changeCoordinator,
       VolumeSalvageService salvageService,
       MembershipManager membership,
@@ -62,41 +62,41 @@ public final class AdminRequestHandler {
     this.status = status;
   }
 
-  CompletableFuture<? extends Record> handle(AdminRequest<?> request) {
+  CompletableFuture<? extends Record> handle(ClusterAdminRequest<?> request) {
     return switch (request) {
-      case AdminRequest.Submit submit -> changeCoordinator.submit(submit);
-      case AdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
-      case AdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
-      case AdminRequest.ListExtents list -> read(() -> extents(list));
-      case AdminRequest.ListUnreadableExtents(var volume) ->
+      case ClusterAdminRequest.Submit submit -> changeCoordinator.submit(submit);
+      case ClusterAdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
+      case ClusterAdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
+      case ClusterAdminRequest.ListExtents list -> read(() -> extents(list));
+      case ClusterAdminRequest.ListUnreadableExtents(var volume) ->
           read(() -> salvageService.listUnreadable(volume));
-      case AdminRequest.Salvage salvage -> salvageService.salvage(salvage);
-      case AdminRequest.ListChunks list -> read(() -> chunks(list));
-      case AdminRequest.GetChunk(var pid) -> read(() -> chunk(pid));
-      case AdminRequest.ExplainSpace(var volume) -> read(() -> state.explain(volume));
-      case AdminRequest.PreviewChange(var change) -> read(() -> state.preview(change));
-      case AdminRequest.GetStatus _ -> read(status::get);
-      case AdminRequest.ScanSpace _ -> scanScheduler.refreshAndScan();
-      case AdminRequest.SetSpaceProfile(var replay) ->
+      case ClusterAdminRequest.Salvage salvage -> salvageService.salvage(salvage);
+      case ClusterAdminRequest.ListChunks list -> read(() -> chunks(list));
+      case ClusterAdminRequest.GetChunk(var pid) -> read(() -> chunk(pid));
+      case ClusterAdminRequest.ExplainSpace(var volume) -> read(() -> state.explain(volume));
+      case ClusterAdminRequest.PreviewChange(var change) -> read(() -> state.preview(change));
+      case ClusterAdminRequest.GetStatus _ -> read(status::get);
+      case ClusterAdminRequest.ScanSpace _ -> scanScheduler.refreshAndScan();
+      case ClusterAdminRequest.SetSpaceProfile(var replay) ->
           term.commit(
-              new MetadataCommand.SetProfile(
+              new ClusterMetadataCommand.SetProfile(
                   replay ? SpaceAccountingProfile.REPLAY : SpaceAccountingProfile.STRICT));
-      case AdminRequest.ScrubNode(var node, var action) -> scrub(node, action);
-      case AdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
-      case AdminRequest.RemoveNode(var node) -> membership.removeNode(node);
-      case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
-      case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
-      case AdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
-      case AdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
-      case AdminRequest.Revoke(var peer) -> new EnrollmentService(term).revoke(peer);
-      case AdminRequest.ListEnrolledPeers(var known) ->
-          completedFuture(new EnrollmentService(term).list(known));
-      case AdminRequest.AddToken token -> addToken(term, token);
-      case AdminRequest.BackupRequest<?> backupRequest -> backupHandler.handle(backupRequest);
+      case ClusterAdminRequest.ScrubNode(var node, var action) -> scrub(node, action);
+      case ClusterAdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
+      case ClusterAdminRequest.RemoveNode(var node) -> membership.removeNode(node);
+      case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
+      case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
+      case ClusterAdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
+      case ClusterAdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
+      case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
+      case ClusterAdminRequest.ListEnrolledPeers(var known) ->
+          completedFuture(new NodeEnrollmentService(term).list(known));
+      case ClusterAdminRequest.AddToken token -> addToken(term, token);
+      case ClusterAdminRequest.BackupRequest<?> backupRequest -> backupHandler.handle(backupRequest);
     };
   }
 
-  public static CompletableFuture<Ack> addToken(LeaderTerm term, AdminRequest.AddToken token) {
+  public static CompletableFuture<Ack> addToken(LeaderTermContext term, ClusterAdminRequest.AddToken token) {
     if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
       return ClusterException.failure(
           Code.INVALID,
@@ -104,43 +104,43 @@ public final class AdminRequestHandler {
               .formatted(MAX_TOKEN_DAYS));
     }
     var expires = term.loop().now().plus(token.validFor());
-    return term.commit(new MetadataCommand.AddToken(token.secretHash(), token.role(), expires));
+    return term.commit(new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
   }
 
-  public static AdminRequest.VolumePage volumes(
-      ClusterState state, AdminRequest.ListVolumes list, boolean stale) {
-    return new AdminRequest.VolumePage(
+  public static ClusterAdminRequest.VolumePage volumes(
+      ClusterState state, ClusterAdminRequest.ListVolumes list, boolean stale) {
+    return new ClusterAdminRequest.VolumePage(
         state.volumes(list.after(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE)),
         state.volumeChangeCount(),
         stale);
   }
 
-  private AdminRequest.VolumePage volumes(List<String> uuids) {
+  private ClusterAdminRequest.VolumePage volumes(List<String> uuids) {
     var found = uuids.stream().flatMap(uuid -> state.volumeInfo(uuid).stream()).toList();
-    return new AdminRequest.VolumePage(found, state.volumeChangeCount(), false);
+    return new ClusterAdminRequest.VolumePage(found, state.volumeChangeCount(), false);
   }
 
-  private AdminRequest.ExtentPage extents(AdminRequest.ListExtents list) throws ClusterException {
+  private ClusterAdminRequest.ExtentPage extents(ClusterAdminRequest.ListExtents list) throws ClusterException {
     var volume =
         state
             .volume(list.volume())
             .orElseThrow(() ->
                 new ClusterException(
                     Code.NOT_FOUND, "volume " + list.volume() + " does not exist"));
-    return new AdminRequest.ExtentPage(
+    return new ClusterAdminRequest.ExtentPage(
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE)));
   }
 
-  private AdminRequest.ChunkPage chunks(AdminRequest.ListChunks list) throws ClusterException {
+  private ClusterAdminRequest.ChunkPage chunks(ClusterAdminRequest.ListChunks list) throws ClusterException {
     if (state.node(list.node()).isEmpty()) {
       throw new ClusterException(Code.NOT_FOUND, "datanode " + list.node() + " does not exist");
     }
     var extents =
         state.extentsOn(list.node(), list.afterPid(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE));
-    return new AdminRequest.ChunkPage(extents.stream().map(AdminRequestHandler::chunk).toList());
+    return new ClusterAdminRequest.ChunkPage(extents.stream().map(AdminRequestHandler::chunk).toList());
   }
 
-  private AdminRequest.ChunkInfo chunk(long pid) throws ClusterException {
+  private ClusterAdminRequest.ChunkInfo chunk(long pid) throws ClusterException {
     return chunk(
         state
             .extent(pid)
@@ -148,8 +148,8 @@ public final class AdminRequestHandler {
                 () -> new ClusterException(Code.NOT_FOUND, "extent " + pid + " does not exist")));
   }
 
-  private static AdminRequest.ChunkInfo chunk(ExtentMetadata extent) {
-    return new AdminRequest.ChunkInfo(
+  private static ClusterAdminRequest.ChunkInfo chunk(ExtentMetadata extent) {
+    return new ClusterAdminRequest.ChunkInfo(
         extent.pid(), extent.generation(), extent.replicas(), extent.located(), extent.current());
   }
 

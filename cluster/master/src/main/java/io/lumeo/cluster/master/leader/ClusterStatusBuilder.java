@@ -5,7 +5,7 @@ import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.master.membership.MaintenanceMonitor;
+import io.lumeo.cluster.master.membership.MaintenanceModeMonitor;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.RepairScheduler;
@@ -19,7 +19,7 @@ import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -47,7 +47,7 @@ public final class ClusterStatusBuilder {
       Rebalancer rebalancer,
       ErasureCodingScheduler erasureCoding,
       BackupRequestHandler backupHandler,
-      MaintenanceMonitor maintenance,
+      MaintenanceModeMonitor maintenance,
       DuplicateDatanodeDetector duplicates) {}
 
   private final Master.Settings settings;
@@ -70,7 +70,7 @@ public final class ClusterStatusBuilder {
   /// Builds a possibly stale status, which any master can provide.
   public ClusterStatus buildStale() {
     if (masters.leader() == null || masters.leader().equals(masters.self())) {
-      problems.add(ClusterProblems.quorumLost());
+      problems.add(ClusterProblemFactory.quorumLost());
     }
     checkUnavailable(Set.of());
     datanodes.forEach(this::checkDatanode);
@@ -91,7 +91,7 @@ public final class ClusterStatusBuilder {
             it.safeToStop(),
             it.remainingExtents()));
     problems.add(reason);
-    masters.silent().forEach(node -> problems.add(ClusterProblems.masterDown(node)));
+    masters.silent().forEach(node -> problems.add(ClusterProblemFactory.masterDown(node)));
     int others = state.extentCount() - state.unavailableExtents();
     return status(false, List.of(), repairStatus(others, 0, 0, List.of(), List.of()));
   }
@@ -104,29 +104,29 @@ public final class ClusterStatusBuilder {
     checkUnavailable(lost);
     checkStuckRecovery(leader.recovery().stuckExtents());
     leader.duplicates().problems().forEach(problems::add);
-    masters.silent().forEach(node -> problems.add(ClusterProblems.masterDown(node)));
+    masters.silent().forEach(node -> problems.add(ClusterProblemFactory.masterDown(node)));
     for (var wait : countByReason(Stream.concat(repairer.waitReasons(), repair.blockReasons()))) {
-      problems.add(ClusterProblems.repairBlocked(wait.extents(), wait.reason()));
+      problems.add(ClusterProblemFactory.repairBlocked(wait.extents(), wait.reason()));
     }
     datanodes.forEach(this::checkDatanode);
     for (var datanode : datanodes) {
       if (leader.detector().isSuspected(datanode.status().node())) {
-        problems.add(ClusterProblems.heartbeatsMissing(datanode.status().node(), masters.self()));
+        problems.add(ClusterProblemFactory.heartbeatsMissing(datanode.status().node(), masters.self()));
       }
     }
     for (var wait : countByReason(leader.erasureCoding().waitReasons())) {
-      problems.add(ClusterProblems.erasureCodingBlocked(wait.extents(), wait.reason()));
+      problems.add(ClusterProblemFactory.erasureCodingBlocked(wait.extents(), wait.reason()));
     }
     checkZones();
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
         problems.add(
-            ClusterProblems.maintenanceOverdue(node, MaintenanceMonitor.OVERDUE_AFTER.toHours())));
+            ClusterProblemFactory.maintenanceOverdue(node, MaintenanceModeMonitor.OVERDUE_AFTER.toHours())));
     checkPlacement(leader.rebalancer().placementViolationCount());
     var listed = leader.gatewayRegistry().list();
     listed.stream()
         .filter(gateway -> !gateway.up())
-        .forEach(gateway -> problems.add(ClusterProblems.gatewayDown(gateway.node())));
+        .forEach(gateway -> problems.add(ClusterProblemFactory.gatewayDown(gateway.node())));
     leader.backupHandler().problems().forEach(problems::add);
     var waiting =
         countByReason(
@@ -148,7 +148,7 @@ public final class ClusterStatusBuilder {
     int count = state.unavailableExtents() + lost.size();
     if (count > 0) {
       unreadableVolumes = names(state.unreadableVolumes(lost, MAX_NAMES + 1).stream());
-      problems.add(ClusterProblems.extentsUnreadable(count, String.join(", ", unreadableVolumes)));
+      problems.add(ClusterProblemFactory.extentsUnreadable(count, String.join(", ", unreadableVolumes)));
     }
   }
 
@@ -160,7 +160,7 @@ public final class ClusterStatusBuilder {
               .distinct()
               .flatMap(uuid -> state.volume(uuid).stream());
       problems.add(
-          ClusterProblems.extentsUnrecoverable(stuck.size(), String.join(", ", names(volumes))));
+          ClusterProblemFactory.extentsUnrecoverable(stuck.size(), String.join(", ", names(volumes))));
     }
   }
 
@@ -175,7 +175,7 @@ public final class ClusterStatusBuilder {
 
   private void checkPlacement(int count) {
     if (count > 0) {
-      problems.add(ClusterProblems.placementViolated(count));
+      problems.add(ClusterProblemFactory.placementViolated(count));
     }
   }
 
@@ -194,12 +194,12 @@ public final class ClusterStatusBuilder {
   private void checkDatanode(ClusterStatus.DatanodeInfo datanode) {
     var node = datanode.status().node();
     if (datanode.mode() == NodeMode.DECOMMISSIONING && datanode.remainingExtents() == 0) {
-      problems.add(ClusterProblems.datanodeDecommissioned(node));
+      problems.add(ClusterProblemFactory.datanodeDecommissioned(node));
       return;
     }
     if (!datanode.up()) {
       if (datanode.mode() != NodeMode.MAINTENANCE) {
-        problems.add(ClusterProblems.datanodeDown(node));
+        problems.add(ClusterProblemFactory.datanodeDown(node));
       }
       return;
     }
@@ -210,11 +210,11 @@ public final class ClusterStatusBuilder {
             .toList();
     for (var disk : datanode.status().disks()) {
       if (disk.isOutOfSpace()) {
-        problems.add(ClusterProblems.datanodeFileSystemFull(disk.name(), node));
+        problems.add(ClusterProblemFactory.datanodeFileSystemFull(disk.name(), node));
       } else if (disk.failure() != null) {
-        problems.add(ClusterProblems.datanodeDiskFailed(disk.name(), node, disk.failure()));
+        problems.add(ClusterProblemFactory.datanodeDiskFailed(disk.name(), node, disk.failure()));
       } else if (!disk.performance() && isFull(List.of(disk)) && isFull(capacityTier)) {
-        problems.add(ClusterProblems.datanodeDiskFull(disk.name(), node, FULL_PERCENT));
+        problems.add(ClusterProblemFactory.datanodeDiskFull(disk.name(), node, FULL_PERCENT));
       }
     }
   }

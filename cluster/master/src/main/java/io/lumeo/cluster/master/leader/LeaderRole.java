@@ -4,10 +4,10 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import java.util.concurrent.CompletableFuture;
 
-/// The role of an elected master during one [LeaderTerm]: serving requests, or first restoring the
+/// The role of an elected master during one [LeaderTermContext]: serving requests, or first restoring the
 /// state from a backup.
 public interface LeaderRole {
-  LeaderTerm term();
+  LeaderTermContext term();
 
   CompletableFuture<? extends Record> handle(PeerIdentity from, ClusterRequest<?> request);
 

@@ -2,7 +2,7 @@ package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import java.time.Duration;
@@ -21,13 +21,13 @@ import java.util.concurrent.CompletableFuture;
 final class LeadershipVerifier {
   /// A request that a leader serves immediately. A follower of any version rejects it and names its
   /// leader.
-  private static final AdminRequest.ListEnrolledPeers PROBE =
-      new AdminRequest.ListEnrolledPeers(-1);
+  private static final ClusterAdminRequest.ListEnrolledPeers PROBE =
+      new ClusterAdminRequest.ListEnrolledPeers(-1);
 
   private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
   private static final Duration FULL_PROBE_INTERVAL = Duration.ofSeconds(5);
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final String node;
   private List<CompletableFuture<Ack>> waiting = new ArrayList<>();
   private boolean probing;
@@ -38,7 +38,7 @@ final class LeadershipVerifier {
 
   private long lastFullProbeNanos;
 
-  LeadershipVerifier(LeaderTerm term) {
+  LeadershipVerifier(LeaderTermContext term) {
     this.term = term;
     this.node = term.log().status().self();
   }

@@ -2,9 +2,9 @@ package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -24,21 +24,21 @@ final class ProposalBatcher {
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
 
   private record Proposal(
-      MetadataCommand command,
+      ClusterMetadataCommand command,
       int bytes,
-      CompletableFuture<MetadataCommandResult.Applied> result) {}
+      CompletableFuture<ClusterMetadataCommandResult.Applied> result) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final Master.Settings settings;
   private final ArrayDeque<Proposal> queue = new ArrayDeque<>();
   private int inFlight;
 
-  ProposalBatcher(LeaderTerm term, Master.Settings settings) {
+  ProposalBatcher(LeaderTermContext term, Master.Settings settings) {
     this.term = term;
     this.settings = settings;
   }
 
-  CompletableFuture<MetadataCommandResult.Applied> add(MetadataCommand command) {
+  CompletableFuture<ClusterMetadataCommandResult.Applied> add(ClusterMetadataCommand command) {
     var oldest = settings.minMasterVersion().get();
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
@@ -46,7 +46,7 @@ final class ProposalBatcher {
           "a master still runs protocol %s, which does not support this change".formatted(oldest),
           RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish the upgrade with '{command}'"));
     }
-    int bytes = MetadataCommandCodec.encode(command).length;
+    int bytes = ClusterMetadataCommandCodec.encode(command).length;
     if (bytes > MAX_BYTES) {
       return ClusterException.failure(
           Code.INVALID,
@@ -65,15 +65,15 @@ final class ProposalBatcher {
   private void send() {
     while (inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
       var batch = nextBatch();
-      var command = new MetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
+      var command = new ClusterMetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
       inFlight++;
       term.onComplete(
           term.log().propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), command)),
-          outcome -> finish(batch, (MetadataCommandResult) outcome),
+          outcome -> finish(batch, (ClusterMetadataCommandResult) outcome),
           failure ->
               finish(
                   batch,
-                  new MetadataCommandResult.Rejected(
+                  new ClusterMetadataCommandResult.Rejected(
                       Code.NOT_LEADER,
                       "the change may or may not have been applied: " + failure.getMessage())));
     }
@@ -91,15 +91,15 @@ final class ProposalBatcher {
     return batch;
   }
 
-  private void finish(List<Proposal> batch, MetadataCommandResult outcome) {
+  private void finish(List<Proposal> batch, ClusterMetadataCommandResult outcome) {
     inFlight--;
     for (int i = 0; i < batch.size(); i++) {
       var result = batch.get(i).result();
-      switch (outcome instanceof MetadataCommandResult.Batch(var each) ? each.get(i) : outcome) {
-        case MetadataCommandResult.Applied applied -> result.complete(applied);
-        case MetadataCommandResult.Rejected refused ->
+      switch (outcome instanceof ClusterMetadataCommandResult.Batch(var each) ? each.get(i) : outcome) {
+        case ClusterMetadataCommandResult.Applied applied -> result.complete(applied);
+        case ClusterMetadataCommandResult.Rejected refused ->
             result.completeExceptionally(refused.toException());
-        case MetadataCommandResult.Batch nested ->
+        case ClusterMetadataCommandResult.Batch nested ->
             throw new IllegalStateException("unexpected nested batch: " + nested);
       }
     }

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
-import io.lumeo.cluster.master.membership.EnrollmentService;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.membership.MembershipManager;
-import io.lumeo.cluster.master.restore.MetadataRollbackDetector;
-import io.lumeo.cluster.metadata.HistoryMarkerStore;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
+import io.lumeo.cluster.metadata.RollbackMarkerStore;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -17,7 +17,7 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.HashMap;
@@ -25,36 +25,36 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A leader role that starts the [ActiveLeader] only once the state is known to be current. Until
+/// A leader role that starts the [ClusterActiveLeader] only once the state is known to be current. Until
 /// then, and permanently after a rollback, it stays in safe mode and serves only the requests
 /// needed to diagnose and resolve the problem.
 public final class SafeModeLeaderRole implements LeaderRole {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final Master.Settings settings;
-  private final HistoryMarkerStore markers;
-  private final MetadataRollbackDetector rollbackDetector;
+  private final RollbackMarkerStore markers;
+  private final MasterMetadataRollbackDetector rollbackDetector;
   private final DuplicateDatanodeDetector duplicateDetector;
   private final GatewayRegistry gatewayRegistry;
   private final MembershipManager membership;
   private final Map<String, Long> heartbeatNanos = new HashMap<>();
-  private @Nullable ActiveLeader leader;
+  private @Nullable ClusterActiveLeader leader;
 
   /// @param confirmed whether this process already knows that its state is current
-  public SafeModeLeaderRole(LeaderTerm term, Master.Settings settings, boolean confirmed) {
+  public SafeModeLeaderRole(LeaderTermContext term, Master.Settings settings, boolean confirmed) {
     this.term = term;
     this.settings = settings;
-    markers = new HistoryMarkerStore(term.state());
+    markers = new RollbackMarkerStore(term.state());
     duplicateDetector = new DuplicateDatanodeDetector(term);
     gatewayRegistry = new GatewayRegistry(term);
     membership = new MembershipManager(term, gatewayRegistry);
-    rollbackDetector = new MetadataRollbackDetector(term, confirmed, this::startServing);
+    rollbackDetector = new MasterMetadataRollbackDetector(term, confirmed, this::startServing);
     if (confirmed && markers.witness().isEmpty()) {
       startServing();
     }
   }
 
   @Override
-  public LeaderTerm term() {
+  public LeaderTermContext term() {
     return term;
   }
 
@@ -81,7 +81,7 @@ public final class SafeModeLeaderRole implements LeaderRole {
 
   private void startServing() {
     leader =
-        new ActiveLeader(
+        new ClusterActiveLeader(
             term, settings, gatewayRegistry, membership, rollbackDetector, duplicateDetector);
     term.signalWaiters();
   }
@@ -91,21 +91,21 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private CompletableFuture<? extends Record> handleInSafeMode(ClusterRequest<?> request) {
     return switch (request) {
       case MasterRequest.Heartbeat beat -> heartbeat(beat.status());
-      case AdminRequest.GetStatus _ ->
+      case ClusterAdminRequest.GetStatus _ ->
           term.confirmLeadership()
               .thenApply(_ ->
                   new ClusterStatusBuilder(settings, term.state(), term.log().status())
                       .buildHalted(haltReason(), this::isUp));
-      case AdminRequest.ListVolumes list ->
+      case ClusterAdminRequest.ListVolumes list ->
           term.confirmLeadership()
               .thenApply(_ -> AdminRequestHandler.volumes(term.state(), list, true));
-      case AdminRequest.ListEnrolledPeers(var known) ->
-          completedFuture(new EnrollmentService(term).list(known));
-      case AdminRequest.Revoke(var peer) -> new EnrollmentService(term).revoke(peer);
-      case AdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
-      case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
-      case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
-      case AdminRequest.SetMode(var node, var mode)
+      case ClusterAdminRequest.ListEnrolledPeers(var known) ->
+          completedFuture(new NodeEnrollmentService(term).list(known));
+      case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
+      case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
+      case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
+      case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
+      case ClusterAdminRequest.SetMode(var node, var mode)
           when mode == NodeMode.DECOMMISSIONING && markers.witness().isEmpty() ->
           membership
               .setMode(node, mode)
@@ -141,9 +141,9 @@ public final class SafeModeLeaderRole implements LeaderRole {
   private Problem haltReason() {
     return markers
         .witness()
-        .map(ClusterProblems::rollbackDetected)
+        .map(ClusterProblemFactory::rollbackDetected)
         .orElseGet(() ->
-            ClusterProblems.historyUnconfirmed(
+            ClusterProblemFactory.historyUnconfirmed(
                 String.join(", ", rollbackDetector.pendingDatanodes())));
   }
 }

@@ -1,17 +1,17 @@
 package io.lumeo.cluster.master.leader;
 
 import io.lumeo.cluster.master.membership.ReplicaReportManager;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import java.util.concurrent.CompletableFuture;
 
 /// Schedules the space scan: periodically when it has work to do, and on request.
 public final class SpaceScanScheduler {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ReplicaReportManager reportManager;
   private CompletableFuture<Ack> periodic = ClusterFutures.done();
 
-  SpaceScanScheduler(LeaderTerm term, ReplicaReportManager reportManager) {
+  SpaceScanScheduler(LeaderTermContext term, ReplicaReportManager reportManager) {
     this.term = term;
     this.reportManager = reportManager;
     var period = term.timings().scan();
@@ -32,7 +32,7 @@ public final class SpaceScanScheduler {
 
   /// Scans using the last reports.
   public CompletableFuture<Ack> scan() {
-    return term.commit(new MetadataCommand.ScanSpace())
+    return term.commit(new ClusterMetadataCommand.ScanSpace())
         .thenCompose(_ -> term.state().isScanUnfinished() ? scan() : ClusterFutures.done());
   }
 }

@@ -2,14 +2,14 @@ package io.lumeo.cluster.master.leader;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.LeaseManager;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -22,13 +22,13 @@ import java.util.stream.Stream;
 
 /// Commits volume changes, first recalling leases and draining extents as necessary.
 public final class VolumeChangeCoordinator {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final LeaseManager leaseManager;
 
   VolumeChangeCoordinator(
-      LeaderTerm term, DrainCoordinator drainCoordinator, LeaseManager leaseManager) {
+      LeaderTermContext term, ExtentQuiesceCoordinator drainCoordinator, LeaseManager leaseManager) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -37,7 +37,7 @@ public final class VolumeChangeCoordinator {
 
   /// Tries the change directly first, so that writers are not disturbed if it is invalid, a retry,
   /// or independent of gateways.
-  CompletableFuture<Ack> submit(AdminRequest.Submit request) {
+  CompletableFuture<Ack> submit(ClusterAdminRequest.Submit request) {
     long start = term.nanos();
     return retryWhileBusy(
         () ->
@@ -79,7 +79,7 @@ public final class VolumeChangeCoordinator {
         failure -> failure.code() == Code.BUSY ? then.apply(failure) : failedFuture(failure));
   }
 
-  private CompletableFuture<Ack> commitDrained(AdminRequest.Submit request) {
+  private CompletableFuture<Ack> commitDrained(ClusterAdminRequest.Submit request) {
     var replaced =
         volumesToDetach(request.change())
             .map(state::volume)
@@ -91,9 +91,9 @@ public final class VolumeChangeCoordinator {
     return drainCoordinator.withVolumesClosed(volumes, () -> commit(request));
   }
 
-  private CompletableFuture<Ack> commit(AdminRequest.Submit request) {
+  private CompletableFuture<Ack> commit(ClusterAdminRequest.Submit request) {
     return term.commit(
-        new MetadataCommand.ChangeVolumes(request.id(), request.change(), term.loop().now()));
+        new ClusterMetadataCommand.ChangeVolumes(request.id(), request.change(), term.loop().now()));
   }
 
   private CompletableFuture<Ack> recall(Stream<String> volumes, long startNanos) {

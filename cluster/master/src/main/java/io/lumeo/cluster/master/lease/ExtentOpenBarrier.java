@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 /// A barrier that delays open requests for volumes and extents that the leader briefly needs
 /// closed. It only ensures progress: safety relies on the state machine's checks.
 public final class ExtentOpenBarrier {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final Map<String, Integer> volumes = new HashMap<>();
   private final Map<Long, Integer> extents = new HashMap<>();
 
-  public ExtentOpenBarrier(LeaderTerm term) {
+  public ExtentOpenBarrier(LeaderTermContext term) {
     this.term = term;
   }
 

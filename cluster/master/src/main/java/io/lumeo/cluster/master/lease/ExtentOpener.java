@@ -4,17 +4,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
-import io.lumeo.cluster.metadata.MetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.lang.System.Logger;
@@ -34,7 +34,7 @@ public final class ExtentOpener {
 
   private record SlotKey(String volume, int slot) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final ExtentOpenBarrier openBarrier;
   private final ReplicaFencer fencer;
@@ -42,7 +42,7 @@ public final class ExtentOpener {
   /// The slots that are being opened, each with its pid once known.
   private final Map<SlotKey, Long> inProgress = new HashMap<>();
 
-  public ExtentOpener(LeaderTerm term, ExtentOpenBarrier openBarrier, ReplicaFencer fencer) {
+  public ExtentOpener(LeaderTermContext term, ExtentOpenBarrier openBarrier, ReplicaFencer fencer) {
     this.term = term;
     this.state = term.state();
     this.openBarrier = openBarrier;
@@ -53,7 +53,7 @@ public final class ExtentOpener {
     return inProgress.containsValue(pid);
   }
 
-  public CompletableFuture<ExtentSlot> open(MasterRequest.OpenSlot request) {
+  public CompletableFuture<ExtentMapEntry> open(MasterRequest.OpenSlot request) {
     var key = new SlotKey(request.lease().volume(), request.slot());
     return term.awaitCondition(
             () -> !inProgress.containsKey(key) && !isBlocked(key), term.timings().heartbeat())
@@ -75,13 +75,13 @@ public final class ExtentOpener {
   public CompletableFuture<Ack> close(MasterRequest.CloseExtents request) {
     var parts = new ArrayList<CompletableFuture<Ack>>();
     var extents = request.extents();
-    for (int first = 0; first < extents.size(); first += MetadataCommandCodec.MAX_LIST_SIZE) {
+    for (int first = 0; first < extents.size(); first += ClusterMetadataCommandCodec.MAX_LIST_SIZE) {
       var part =
           extents.subList(
-              first, Math.min(extents.size(), first + MetadataCommandCodec.MAX_LIST_SIZE));
+              first, Math.min(extents.size(), first + ClusterMetadataCommandCodec.MAX_LIST_SIZE));
       parts.add(
           term.commit(
-              new MetadataCommand.CloseExtents(
+              new ClusterMetadataCommand.CloseExtents(
                   request.lease().volume(),
                   request.lease().epoch(),
                   part.stream().map(MasterRequest.ExtentGeneration::pid).toList(),
@@ -98,7 +98,7 @@ public final class ExtentOpener {
         .isPresent();
   }
 
-  private CompletableFuture<ExtentSlot> begin(SlotKey key, MasterRequest.OpenSlot request) {
+  private CompletableFuture<ExtentMapEntry> begin(SlotKey key, MasterRequest.OpenSlot request) {
     var extent = extentAt(key).orElse(null);
     if (extent == null
         || extent.phase() == ExtentMetadata.Phase.LOST
@@ -120,10 +120,10 @@ public final class ExtentOpener {
 
   /// If a replica fails, starts over without it, so that no replica stores a committed generation
   /// that it is not part of.
-  private CompletableFuture<ExtentSlot> attempt(
+  private CompletableFuture<ExtentMapEntry> attempt(
       SlotKey key, MasterRequest.OpenSlot request, Map<String, Code> failed) {
     var lease = request.lease();
-    return term.propose(new MetadataCommand.BeginOpen(lease.volume(), lease.epoch(), key.slot()))
+    return term.propose(new ClusterMetadataCommand.BeginOpen(lease.volume(), lease.epoch(), key.slot()))
         .thenCompose(begun -> {
           inProgress.put(key, begun.pid());
           var extent = pending(begun).orElse(null);
@@ -163,10 +163,10 @@ public final class ExtentOpener {
         });
   }
 
-  private CompletableFuture<ExtentSlot> commit(
+  private CompletableFuture<ExtentMapEntry> commit(
       SlotKey key, VolumeLease lease, ExtentMetadata extent, List<String> current) {
     var command =
-        new MetadataCommand.CommitOpen(
+        new ClusterMetadataCommand.CommitOpen(
             lease.volume(),
             lease.epoch(),
             key.slot(),
@@ -194,14 +194,14 @@ public final class ExtentOpener {
 
   /// Repair adds replicas only to closed extents, so an extent with too few is closed on the
   /// gateway's behalf. The gateway keeps its unflushed writes and resends them after reopening.
-  private CompletableFuture<ExtentSlot> abort(
+  private CompletableFuture<ExtentMapEntry> abort(
       SlotKey key, ExtentMetadata extent, Map<String, Code> failed) {
     if (extent.phase() == ExtentMetadata.Phase.OPEN && candidates(extent, failed).isEmpty()) {
       return failBusyAfterDelay(key, extent);
     }
     boolean full = !failed.isEmpty() && failed.values().stream().allMatch(Code.NO_SPACE::equals);
     return ClusterFutures.recover(
-            term.commit(new MetadataCommand.AbortOpen(extent.pid(), extent.version())),
+            term.commit(new ClusterMetadataCommand.AbortOpen(extent.pid(), extent.version())),
             _ -> superseded())
         .thenCompose(_ ->
             full && extent.phase() == ExtentMetadata.Phase.CLOSED
@@ -213,7 +213,7 @@ public final class ExtentOpener {
   }
 
   /// Delays the reply, so that a gateway that retries immediately does not flood the log.
-  private CompletableFuture<ExtentSlot> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
+  private CompletableFuture<ExtentMapEntry> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
     var message =
         ("extent %d needs %d of its replicas on %s; writes wait until those datanodes are"
                 + " back or replaced")
@@ -227,7 +227,7 @@ public final class ExtentOpener {
         .stream().filter(node -> !failed.containsKey(node)).toList();
   }
 
-  private Optional<ExtentMetadata> pending(MetadataCommandResult.Applied begun) {
+  private Optional<ExtentMetadata> pending(ClusterMetadataCommandResult.Applied begun) {
     return state
         .extent(begun.pid())
         .filter(extent -> extent.pendingGeneration() == begun.commandIndex());

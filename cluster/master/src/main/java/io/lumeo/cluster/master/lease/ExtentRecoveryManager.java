@@ -1,11 +1,11 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ResyncCoordinator;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -30,7 +30,7 @@ public final class ExtentRecoveryManager {
   private static final Logger LOG = System.getLogger(ExtentRecoveryManager.class.getName());
   private static final int MAX_RUNNING = 128;
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final ReplicaFencer fencer;
   private final ResyncCoordinator resyncCoordinator;
@@ -39,7 +39,7 @@ public final class ExtentRecoveryManager {
   private long cursor;
 
   public ExtentRecoveryManager(
-      LeaderTerm term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
+      LeaderTermContext term, ReplicaFencer fencer, ResyncCoordinator resyncCoordinator) {
     this.term = term;
     this.state = term.state();
     this.fencer = fencer;
@@ -85,7 +85,7 @@ public final class ExtentRecoveryManager {
   ///
   /// @param resyncFailed whether an earlier reconciliation failed
   private CompletableFuture<Ack> attempt(long pid, Set<String> failed, boolean resyncFailed) {
-    return term.propose(new MetadataCommand.BeginRecovery(List.of(pid)))
+    return term.propose(new ClusterMetadataCommand.BeginRecovery(List.of(pid)))
         .thenCompose(begun -> {
           var extent =
               recovering(pid)
@@ -124,7 +124,7 @@ public final class ExtentRecoveryManager {
     return ReplicaHealthCheck.run(term, extent, extent.current())
         .thenCompose(found ->
             found.nodes(ReplicaHealthCheck.ReplicaHealth.LOST).containsAll(extent.current())
-                ? term.commit(new MetadataCommand.MarkLost(extent.pid(), extent.version()))
+                ? term.commit(new ClusterMetadataCommand.MarkLost(extent.pid(), extent.version()))
                 : ClusterFutures.done());
   }
 
@@ -173,9 +173,9 @@ public final class ExtentRecoveryManager {
     var current = extent.current().stream().filter(nodes::contains).toList();
     LOG.log(Level.DEBUG, () -> "recovered extent %d on %s".formatted(extent.pid(), current));
     return term.commit(
-        new MetadataCommand.CommitRecovery(
+        new ClusterMetadataCommand.CommitRecovery(
             extent.pendingGeneration(),
-            List.of(new MetadataCommand.RecoveredExtent(extent.pid(), current))));
+            List.of(new ClusterMetadataCommand.RecoveredExtent(extent.pid(), current))));
   }
 
   private Optional<ExtentMetadata> recovering(long pid) {

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.lease;
 
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.lang.System.Logger;
@@ -17,10 +17,10 @@ public final class GatewayRegistry {
 
   private record LastHeartbeat(MasterRequest.GatewayStatus status, long nanos) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final Map<String, LastHeartbeat> heartbeats = new TreeMap<>();
 
-  public GatewayRegistry(LeaderTerm term) {
+  public GatewayRegistry(LeaderTermContext term) {
     this.term = term;
   }
 

@@ -4,12 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -51,13 +51,13 @@ public final class LeaseManager {
     @Nullable CompletableFuture<Boolean> recall;
   }
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final GatewayRegistry gatewayRegistry;
   private final Duration expiry;
   private final Map<VolumeLease, TrackedLease> tracked = new HashMap<>();
 
-  public LeaseManager(LeaderTerm term, GatewayRegistry gatewayRegistry) {
+  public LeaseManager(LeaderTermContext term, GatewayRegistry gatewayRegistry) {
     this.term = term;
     this.state = term.state();
     this.gatewayRegistry = gatewayRegistry;
@@ -122,7 +122,7 @@ public final class LeaseManager {
     var uuid = volume.uuid();
     var gateway = request.gateway();
     var command =
-        new MetadataCommand.GrantLease(
+        new ClusterMetadataCommand.GrantLease(
             uuid,
             gateway.node(),
             gateway.address(),
@@ -210,7 +210,7 @@ public final class LeaseManager {
       track(lease).revoked = true;
     }
     return ClusterFutures.recover(
-        term.commit(new MetadataCommand.EndLease(lease.volume(), lease.epoch())),
+        term.commit(new ClusterMetadataCommand.EndLease(lease.volume(), lease.epoch())),
         failure ->
             failure.code() == Code.NOT_LEADER ? failedFuture(failure) : ClusterFutures.done());
   }

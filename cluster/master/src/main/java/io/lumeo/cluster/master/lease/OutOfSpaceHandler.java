@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.master.repair.ReplicaMover;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -30,17 +30,17 @@ import java.util.concurrent.CompletableFuture;
 public final class OutOfSpaceHandler {
   private static final Logger LOG = System.getLogger(OutOfSpaceHandler.class.getName());
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final FailureDetector detector;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final ReplicaMover mover;
   private final Set<Long> moving = new HashSet<>();
 
   public OutOfSpaceHandler(
-      LeaderTerm term,
+      LeaderTermContext term,
       FailureDetector detector,
-      DrainCoordinator drainCoordinator,
+      ExtentQuiesceCoordinator drainCoordinator,
       ReplicaMover mover) {
     this.term = term;
     this.state = term.state();
@@ -106,7 +106,7 @@ public final class OutOfSpaceHandler {
         Level.WARNING, () -> "datanodes %s are full; relocating extent %d".formatted(full, pid));
     var aborted =
         extent.phase() == ExtentMetadata.Phase.OPEN
-            ? term.commit(new MetadataCommand.AbortOpen(pid, extent.version()))
+            ? term.commit(new ClusterMetadataCommand.AbortOpen(pid, extent.version()))
             : ClusterFutures.done();
     return aborted.thenCompose(_ ->
         drainCoordinator.withExtentClosed(

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -19,10 +19,10 @@ public final class ReplicaFencer {
   record FenceResult(
       Map<String, DatanodeRequest.PrepareResult> prepared, Map<String, Code> failed) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final FailureDetector detector;
 
-  public ReplicaFencer(LeaderTerm term, FailureDetector detector) {
+  public ReplicaFencer(LeaderTermContext term, FailureDetector detector) {
     this.term = term;
     this.detector = detector;
   }

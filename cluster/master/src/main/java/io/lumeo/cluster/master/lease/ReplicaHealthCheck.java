@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
@@ -31,7 +31,7 @@ public record ReplicaHealthCheck(
   }
 
   public static CompletableFuture<ReplicaHealthCheck> run(
-      LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
+      LeaderTermContext term, ExtentMetadata extent, List<String> nodes) {
     return queryReplicas(term, extent, nodes)
         .thenCompose(result ->
             result.nodes(ReplicaHealth.HEALTHY).size() == result.healthByNode().size()
@@ -42,7 +42,7 @@ public record ReplicaHealthCheck(
   }
 
   private static CompletableFuture<Boolean> checkReconstructible(
-      LeaderTerm term, ExtentMetadata extent) {
+      LeaderTermContext term, ExtentMetadata extent) {
     var stripe = term.state().stripes().ofFragment(extent.pid()).orElse(null);
     if (stripe == null || stripe.original() != null) {
       return CompletableFuture.completedFuture(stripe != null);
@@ -66,7 +66,7 @@ public record ReplicaHealthCheck(
   }
 
   private static CompletableFuture<ReplicaHealthCheck> queryReplicas(
-      LeaderTerm term, ExtentMetadata extent, List<String> nodes) {
+      LeaderTermContext term, ExtentMetadata extent, List<String> nodes) {
     var healthByNode = new TreeMap<String, ReplicaHealth>();
     var request = new DatanodeRequest.InspectReplicas(List.of(extent.pid()));
     return ClusterFutures.collectFailures(

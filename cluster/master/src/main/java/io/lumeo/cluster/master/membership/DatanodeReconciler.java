@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.membership;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.ClusterState;
@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 final class DatanodeReconciler {
   private static final int BATCH_SIZE = 2000;
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final ReplicaRepairer repairer;
   private final String node;
@@ -42,7 +42,7 @@ final class DatanodeReconciler {
   private long missingScanIndex = -1;
   private CompletableFuture<Ack> commands = ClusterFutures.done();
 
-  DatanodeReconciler(LeaderTerm term, ReplicaRepairer repairer, String node) {
+  DatanodeReconciler(LeaderTermContext term, ReplicaRepairer repairer, String node) {
     this.term = term;
     this.state = term.state();
     this.repairer = repairer;

@@ -3,13 +3,13 @@ package io.lumeo.cluster.master.membership;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.Map;
@@ -24,13 +24,13 @@ public final class DuplicateDatanodeDetector {
 
   private record DuplicateProcess(Problem problem, long firstNanos, long lastNanos) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final Map<String, IdentityOwner> owners = new TreeMap<>();
 
   /// Keyed by incarnation.
   private final Map<Long, DuplicateProcess> duplicates = new TreeMap<>();
 
-  public DuplicateDatanodeDetector(LeaderTerm term) {
+  public DuplicateDatanodeDetector(LeaderTermContext term) {
     this.term = term;
     term.schedulePeriodic(
         term.timings().suspect(),
@@ -93,7 +93,7 @@ public final class DuplicateDatanodeDetector {
 
   private CompletableFuture<Ack> refuse(DatanodeStatus sender, DatanodeStatus owner) {
     var problem =
-        ClusterProblems.duplicateIdentity(sender.node(), owner.address(), sender.address());
+        ClusterProblemFactory.duplicateIdentity(sender.node(), owner.address(), sender.address());
     var earlier = duplicates.get(sender.incarnation());
     duplicates.put(
         sender.incarnation(),

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.master.membership;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.MovingAverage;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
@@ -42,12 +42,12 @@ public final class FailureDetector {
     boolean proposing;
   }
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterTimeouts timings;
   private final Map<String, LivenessState> livenessByNode = new HashMap<>();
   private final MovingAverage failureRatio = new MovingAverage();
 
-  public FailureDetector(LeaderTerm term) {
+  public FailureDetector(LeaderTermContext term) {
     this.term = term;
     this.timings = term.timings();
     term.schedulePeriodic(timings.heartbeat().dividedBy(2), this::check);
@@ -164,7 +164,7 @@ public final class FailureDetector {
                 + (up ? " is up again" : " is down: no heartbeat and no response to probes"));
     term.runInBackground(
         ClusterFutures.andFinally(
-            term.propose(new MetadataCommand.SetLiveness(node, up)),
+            term.propose(new ClusterMetadataCommand.SetLiveness(node, up)),
             () -> liveness.proposing = false));
   }
 

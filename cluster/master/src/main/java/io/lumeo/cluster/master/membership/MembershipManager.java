@@ -3,9 +3,9 @@ package io.lumeo.cluster.master.membership;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -23,18 +23,18 @@ import java.util.function.Function;
 public final class MembershipManager {
   private static final Logger LOG = System.getLogger(MembershipManager.class.getName());
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final GatewayRegistry gatewayRegistry;
   private CompletableFuture<Ack> reconfiguration = ClusterFutures.done();
 
-  public MembershipManager(LeaderTerm term, GatewayRegistry gatewayRegistry) {
+  public MembershipManager(LeaderTermContext term, GatewayRegistry gatewayRegistry) {
     this.term = term;
     this.gatewayRegistry = gatewayRegistry;
   }
 
   public CompletableFuture<Ack> setMode(String node, NodeMode mode) {
     return logOnSuccess(
-        term.commit(new MetadataCommand.SetMode(node, mode)), "datanode " + node + " is " + mode);
+        term.commit(new ClusterMetadataCommand.SetMode(node, mode)), "datanode " + node + " is " + mode);
   }
 
   public CompletableFuture<Ack> removeNode(String node) {
@@ -51,7 +51,7 @@ public final class MembershipManager {
                             + " stop it first")
                         .formatted(node))
                 : logOnSuccess(
-                    term.commit(new MetadataCommand.RemoveNode(node)),
+                    term.commit(new ClusterMetadataCommand.RemoveNode(node)),
                     "datanode " + node + " was removed"));
   }
 

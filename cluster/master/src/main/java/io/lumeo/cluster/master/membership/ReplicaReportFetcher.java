@@ -3,12 +3,12 @@ package io.lumeo.cluster.master.membership;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Fetches the replica reports of one datanode when its heartbeat indicates a change, and commits
 /// the space usage. It passes the reports to [DatanodeReconciler] for all other processing.
 final class ReplicaReportFetcher {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final String node;
   private final DatanodeReconciler reconciler;
@@ -34,7 +34,7 @@ final class ReplicaReportFetcher {
   private long listedNanos;
   private CompletableFuture<Ack> fetch = ClusterFutures.done();
 
-  ReplicaReportFetcher(LeaderTerm term, ReplicaRepairer repairer, DatanodeStatus status) {
+  ReplicaReportFetcher(LeaderTermContext term, ReplicaRepairer repairer, DatanodeStatus status) {
     this.term = term;
     this.state = term.state();
     this.node = status.node();
@@ -84,7 +84,7 @@ final class ReplicaReportFetcher {
             (since == null ? lastStatus : since).incarnation(),
             since == null ? 0 : since.version(),
             0,
-            MetadataCommandCodec.MAX_LIST_SIZE);
+            ClusterMetadataCommandCodec.MAX_LIST_SIZE);
     var result = new CompletableFuture<DatanodeStatus>();
     fetchPage(request, commandIndex, null, result);
     return result.thenApply(status -> {
@@ -143,7 +143,7 @@ final class ReplicaReportFetcher {
         reports.replicas().stream()
             .filter(report -> report.state() != ReplicaState.ABSENT)
             .filter(report -> state.shouldKeepReplica(report.pid(), node))
-            .map(MetadataCommand.ReplicaUsage::of)
+            .map(ClusterMetadataCommand.ReplicaUsage::of)
             .toList();
     boolean last = reports.replicas().size() < request.limit();
     boolean changed =
@@ -154,7 +154,7 @@ final class ReplicaReportFetcher {
                 .orElse(true);
     return changed
         ? term.commit(
-            new MetadataCommand.ReportDatanode(reports.status(), last ? commandIndex : 0, usages))
+            new ClusterMetadataCommand.ReportDatanode(reports.status(), last ? commandIndex : 0, usages))
         : ClusterFutures.done();
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.master.membership;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -12,11 +12,11 @@ import java.util.concurrent.CompletableFuture;
 
 /// Manages one [ReplicaReportFetcher] for each datanode that sends heartbeats.
 public final class ReplicaReportManager {
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ReplicaRepairer repairer;
   private final Map<String, ReplicaReportFetcher> fetchers = new TreeMap<>();
 
-  public ReplicaReportManager(LeaderTerm term, ReplicaRepairer repairer) {
+  public ReplicaReportManager(LeaderTermContext term, ReplicaRepairer repairer) {
     this.term = term;
     this.repairer = repairer;
   }

@@ -1,15 +1,15 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.StripeMetadataView.UnfinishedStripe;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.problem.RemedyAction;
@@ -42,7 +42,7 @@ public final class ErasureCodingScheduler {
 
   private static final Duration REJECTION_BACKOFF = Duration.ofDays(1);
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
 
   /// The unfinished stripes that are being verified, finished or aborted, or are backing off after
@@ -63,7 +63,7 @@ public final class ErasureCodingScheduler {
   private CompletableFuture<Ack> pendingStarts = ClusterFutures.done();
   private boolean started;
 
-  public ErasureCodingScheduler(LeaderTerm term) {
+  public ErasureCodingScheduler(LeaderTermContext term) {
     this.term = term;
     this.state = term.state();
   }
@@ -129,7 +129,7 @@ public final class ErasureCodingScheduler {
     if (original == null
         || !isUp(original)
         || !fragments.stream().allMatch(this::hasUsableDatanode)) {
-      run(it, term.commit(new MetadataCommand.AbortErasureCoding(it.volume())));
+      run(it, term.commit(new ClusterMetadataCommand.AbortErasureCoding(it.volume())));
     } else if (fragments.stream().allMatch(ErasureCodingScheduler::isUp)) {
       run(it, verify(it, 0));
     }
@@ -153,7 +153,7 @@ public final class ErasureCodingScheduler {
 
   private CompletableFuture<Ack> verify(UnfinishedStripe it, int row) {
     if (row >= it.stripe().rows()) {
-      return term.commit(new MetadataCommand.FinishErasureCoding(it.volume(), it.version()));
+      return term.commit(new ClusterMetadataCommand.FinishErasureCoding(it.volume(), it.version()));
     }
     var verifier =
         it.stripe().fragments().getLast().current().stream()
@@ -175,15 +175,15 @@ public final class ErasureCodingScheduler {
         ("error erasure-coding %s: the new fragments do not match the original and will be"
                 + " recomputed; test the memory of %s")
             .formatted(it.volume(), nodes.map(ReplicaLocation::node).toList()));
-    return term.commit(new MetadataCommand.AbortErasureCoding(it.volume()));
+    return term.commit(new ClusterMetadataCommand.AbortErasureCoding(it.volume()));
   }
 
-  private static boolean isUp(ExtentSlot extent) {
+  private static boolean isUp(ExtentMapEntry extent) {
     return extent.current().stream().anyMatch(replica -> !replica.down());
   }
 
   /// Starting over is better than tying up space while a datanode is unavailable.
-  private boolean hasUsableDatanode(ExtentSlot fragment) {
+  private boolean hasUsableDatanode(ExtentMapEntry fragment) {
     return state.extent(fragment.pid()).orElseThrow().located().stream()
         .anyMatch(id ->
             state.node(id).filter(it -> it.up() && it.mode() == NodeMode.IN_SERVICE).isPresent()

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.SpaceScanScheduler;
 import io.lumeo.cluster.master.membership.ReplicaReportManager;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ReplicaMove;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class Rebalancer {
   private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final ReplicaMover mover;
   private final RepairScheduler repair;
@@ -41,7 +41,7 @@ public final class Rebalancer {
   private @Nullable RepairBackoff backoff;
 
   public Rebalancer(
-      LeaderTerm term,
+      LeaderTermContext term,
       ReplicaMover mover,
       RepairScheduler repair,
       ReplicaReportManager reportManager,
@@ -58,12 +58,12 @@ public final class Rebalancer {
 
   public CompletableFuture<Ack> setRunning(boolean running) {
     return updateSettings(
-        () -> new MetadataCommand.SetRepair(running, state.repairBytesPerSecond()));
+        () -> new ClusterMetadataCommand.SetRepair(running, state.repairBytesPerSecond()));
   }
 
   public CompletableFuture<Ack> setLimit(long bytesPerSecond) {
     return updateSettings(
-        () -> new MetadataCommand.SetRepair(state.isRebalancing(), bytesPerSecond));
+        () -> new ClusterMetadataCommand.SetRepair(state.isRebalancing(), bytesPerSecond));
   }
 
   /// Returns the number of misplaced extents; see [PlacementViolationScanner].
@@ -82,7 +82,7 @@ public final class Rebalancer {
   }
 
   /// Serializes updates, because each command contains both settings.
-  private CompletableFuture<Ack> updateSettings(Supplier<MetadataCommand> command) {
+  private CompletableFuture<Ack> updateSettings(Supplier<ClusterMetadataCommand> command) {
     settingsUpdate =
         ClusterFutures.recover(settingsUpdate, _ -> ClusterFutures.done())
             .thenCompose(_ -> term.commit(command.get()));
@@ -172,7 +172,7 @@ public final class Rebalancer {
   /// together, so that normally no other command can take the space in between.
   private CompletableFuture<Ack> moveReservation(ExtentMetadata extent, String from) {
     var dropped =
-        term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
+        term.commit(new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
     return ClusterFutures.all(List.of(dropped, scanScheduler.scan()))
         .thenCompose(_ ->
             state

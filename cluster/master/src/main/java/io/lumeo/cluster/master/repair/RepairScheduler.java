@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
@@ -34,7 +34,7 @@ public final class RepairScheduler {
   private static final int PAGE_SIZE = 256;
   private static final String QUEUED = "queued behind other copies";
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final FailureDetector detector;
   private final ReplicaMover mover;
@@ -48,7 +48,7 @@ public final class RepairScheduler {
   private boolean planning;
   private boolean degraded;
 
-  public RepairScheduler(LeaderTerm term, FailureDetector detector, ReplicaMover mover) {
+  public RepairScheduler(LeaderTermContext term, FailureDetector detector, ReplicaMover mover) {
     this.term = term;
     this.state = term.state();
     this.detector = detector;

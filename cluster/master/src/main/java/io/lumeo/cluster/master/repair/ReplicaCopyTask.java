@@ -3,11 +3,11 @@ package io.lumeo.cluster.master.repair;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -23,9 +23,9 @@ import java.util.function.BooleanSupplier;
 final class ReplicaCopyTask {
   private static final int MAX_ROUNDS = 4;
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final ResyncCoordinator resyncCoordinator;
   private final long pid;
   private final String target;
@@ -40,9 +40,9 @@ final class ReplicaCopyTask {
   ///
   /// @param stillNeeded polled about once per second; the copy stops when it returns false
   ReplicaCopyTask(
-      LeaderTerm term,
+      LeaderTermContext term,
       FailureDetector detector,
-      DrainCoordinator drainCoordinator,
+      ExtentQuiesceCoordinator drainCoordinator,
       ResyncCoordinator resyncCoordinator,
       ClusterStatus.CopyProgress initial,
       BooleanSupplier stillNeeded) {
@@ -70,13 +70,13 @@ final class ReplicaCopyTask {
   ///
   /// @param throttled whether the rate limit applies to a closed extent
   CompletableFuture<Ack> run(boolean throttled) {
-    return term.propose(new MetadataCommand.AddReplica(pid, target))
+    return term.propose(new ClusterMetadataCommand.AddReplica(pid, target))
         .thenCompose(added -> {
           commandIndex = added.commandIndex();
           return extent();
         })
         .thenCompose(extent ->
-            DrainCoordinator.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
+            ExtentQuiesceCoordinator.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
   }
 
   private CompletableFuture<Ack> copyClosed(ExtentMetadata extent, boolean throttled) {
@@ -98,14 +98,14 @@ final class ReplicaCopyTask {
   private CompletableFuture<Ack> finish() {
     return extent()
         .thenCompose(extent ->
-            DrainCoordinator.isQuiescent(extent)
+            ExtentQuiesceCoordinator.isQuiescent(extent)
                 ? copyRound(extent, DatanodeRequest.ResyncMode.FINAL, false)
                     .thenCompose(_ -> commit(extent))
                 : obsolete());
   }
 
   private CompletableFuture<Ack> commit(ExtentMetadata extent) {
-    return term.commit(new MetadataCommand.MarkReplicaCurrent(pid, extent.version(), target));
+    return term.commit(new ClusterMetadataCommand.MarkReplicaCurrent(pid, extent.version(), target));
   }
 
   /// Runs one round and returns the number of bytes copied.

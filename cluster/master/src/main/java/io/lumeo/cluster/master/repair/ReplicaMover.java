@@ -3,11 +3,11 @@ package io.lumeo.cluster.master.repair;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -28,18 +28,18 @@ import java.util.function.Supplier;
 public final class ReplicaMover {
   private static final Logger LOG = System.getLogger(ReplicaMover.class.getName());
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final ResyncCoordinator resyncCoordinator;
   private final ReplicaRepairer repairer;
   private final Set<Long> claimed = new HashSet<>();
   private final Map<Long, ReplicaCopyTask> copies = new TreeMap<>();
 
   public ReplicaMover(
-      LeaderTerm term,
+      LeaderTermContext term,
       FailureDetector detector,
-      DrainCoordinator drainCoordinator,
+      ExtentQuiesceCoordinator drainCoordinator,
       ResyncCoordinator resyncCoordinator,
       ReplicaRepairer repairer) {
     this.term = term;
@@ -122,7 +122,7 @@ public final class ReplicaMover {
       return ClusterFutures.done();
     }
     if (!extent.current().contains(node)) {
-      return term.commit(new MetadataCommand.DropReplica(pid, extent.version(), node, false));
+      return term.commit(new ClusterMetadataCommand.DropReplica(pid, extent.version(), node, false));
     }
     return drainCoordinator.withExtentClosed(
         pid,
@@ -144,7 +144,7 @@ public final class ReplicaMover {
         .forEach(other -> repairer.markSuspect(extent.pid(), other));
     if (healthy.size() >= extent.replicas()) {
       return term.commit(
-          new MetadataCommand.DropReplica(extent.pid(), extent.version(), node, false));
+          new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node, false));
     }
     return ClusterException.failure(
         unconfirmed.isEmpty() ? Code.STALE : Code.BUSY,

@@ -1,16 +1,16 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -50,9 +50,9 @@ public final class ReplicaRepairer {
     boolean running;
   }
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final FailureDetector detector;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final ResyncCoordinator resyncCoordinator;
   private final Map<Long, RepairTask> tasks = new LinkedHashMap<>();
   private final Map<String, Long> lossLoggedNanos = new HashMap<>();
@@ -60,9 +60,9 @@ public final class ReplicaRepairer {
   private long repairedReplicas;
 
   public ReplicaRepairer(
-      LeaderTerm term,
+      LeaderTermContext term,
       FailureDetector detector,
-      DrainCoordinator drainCoordinator,
+      ExtentQuiesceCoordinator drainCoordinator,
       ResyncCoordinator resyncCoordinator) {
     this.term = term;
     this.detector = detector;
@@ -76,8 +76,8 @@ public final class ReplicaRepairer {
     tasks.computeIfAbsent(pid, _ -> new RepairTask()).suspects.add(node);
   }
 
-  /// Handles a [FileRequest.RepairFragment]. Fragments are never open, so no drain is needed.
-  public CompletableFuture<FileRequest.RepairFragmentReply> repairFragment(long pid) {
+  /// Handles a [ClusterFileRequest.RepairFragment]. Fragments are never open, so no drain is needed.
+  public CompletableFuture<ClusterFileRequest.RepairFragmentReply> repairFragment(long pid) {
     var extent = term.state().extent(pid).orElse(null);
     if (extent == null) {
       return ClusterException.failure(Code.NOT_FOUND, "extent " + pid + " does not exist");
@@ -109,7 +109,7 @@ public final class ReplicaRepairer {
                                     + " files again")
                                 .formatted(pid))
                         : CompletableFuture.completedFuture(
-                            new FileRequest.RepairFragmentReply(node, last.copiedBytes()))));
+                            new ClusterFileRequest.RepairFragmentReply(node, last.copiedBytes()))));
   }
 
   public long repairedReplicas() {
@@ -260,7 +260,7 @@ public final class ReplicaRepairer {
               "datanode %s has lost replicas, starting with extent %d; they will be copied again"
                   .formatted(node, extent.pid()));
     }
-    return term.commit(new MetadataCommand.DropReplica(extent.pid(), extent.version(), node, true));
+    return term.commit(new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node, true));
   }
 
   /// The command index precedes all future generations, so a delayed duplicate has no effect.

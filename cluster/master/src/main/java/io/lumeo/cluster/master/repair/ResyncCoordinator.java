@@ -1,6 +1,6 @@
 package io.lumeo.cluster.master.repair;
 
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import java.util.ArrayList;
@@ -16,10 +16,10 @@ public final class ResyncCoordinator {
     boolean onProgress(DatanodeRequest.ResyncProgress progress);
   }
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private long round;
 
-  public ResyncCoordinator(LeaderTerm term) {
+  public ResyncCoordinator(LeaderTermContext term) {
     this.term = term;
     // Rounds must also increase across leaders, which may resync under the same command index.
     this.round = term.leaderEpoch() << 32;

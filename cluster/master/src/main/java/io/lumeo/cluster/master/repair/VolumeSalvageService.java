@@ -1,15 +1,15 @@
 package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.problem.RemedyAction;
@@ -20,14 +20,14 @@ import java.util.concurrent.CompletableFuture;
 public final class VolumeSalvageService {
   private static final int MAX_LISTED = 10_000;
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final FailureDetector detector;
   private final ReplicaRepairer repairer;
   private final VolumeChangeCoordinator changeCoordinator;
 
   public VolumeSalvageService(
-      LeaderTerm term,
+      LeaderTermContext term,
       FailureDetector detector,
       ReplicaRepairer repairer,
       VolumeChangeCoordinator changeCoordinator) {
@@ -38,19 +38,19 @@ public final class VolumeSalvageService {
     this.changeCoordinator = changeCoordinator;
   }
 
-  public AdminRequest.ExtentPage listUnreadable(String uuid) {
-    return new AdminRequest.ExtentPage(
+  public ClusterAdminRequest.ExtentPage listUnreadable(String uuid) {
+    return new ClusterAdminRequest.ExtentPage(
         state.unreadableExtents(uuid, repairer.lostExtents()).stream().limit(MAX_LISTED).toList());
   }
 
-  public CompletableFuture<Ack> salvage(AdminRequest.Salvage request) {
-    if (request.pids().size() > AdminRequest.Salvage.MAX_PIDS) {
+  public CompletableFuture<Ack> salvage(ClusterAdminRequest.Salvage request) {
+    if (request.pids().size() > ClusterAdminRequest.Salvage.MAX_PIDS) {
       return ClusterException.failure(
           Code.INVALID,
           "at most %d extents can be salvaged per request; split the request"
-              .formatted(AdminRequest.Salvage.MAX_PIDS));
+              .formatted(ClusterAdminRequest.Salvage.MAX_PIDS));
     }
-    var command = new MetadataCommand.Salvage(request.volume(), request.pids(), request.discard());
+    var command = new ClusterMetadataCommand.Salvage(request.volume(), request.pids(), request.discard());
     return changeCoordinator.commitWhenDetached(
         request.volume(),
         () ->

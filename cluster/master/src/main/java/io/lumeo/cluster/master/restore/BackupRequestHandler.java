@@ -4,15 +4,15 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
-import io.lumeo.cluster.master.lease.DrainCoordinator;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.problem.Problem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -38,9 +38,9 @@ public final class BackupRequestHandler {
 
   private record CachedSnapshot(MemorySegment bytes, long savedNanos) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
-  private final DrainCoordinator drainCoordinator;
+  private final ExtentQuiesceCoordinator drainCoordinator;
   private final OrphanExtentTracker orphanTracker;
 
   /// Keyed by backup id, oldest first.
@@ -49,7 +49,7 @@ public final class BackupRequestHandler {
   private long heldNanos;
 
   public BackupRequestHandler(
-      LeaderTerm term, DrainCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
+      LeaderTermContext term, ExtentQuiesceCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -58,17 +58,17 @@ public final class BackupRequestHandler {
     term.schedulePeriodic(term.timings().scan(), this::expire);
   }
 
-  public CompletableFuture<? extends Record> handle(AdminRequest.BackupRequest<?> request) {
+  public CompletableFuture<? extends Record> handle(ClusterAdminRequest.BackupRequest<?> request) {
     return switch (request) {
-      case AdminRequest.Backup backup -> readPart(backup);
-      case AdminRequest.HoldBackup hold -> hold(hold);
-      case AdminRequest.Restore _ -> orphanTracker.report();
-      case AdminRequest.Adopt adopt -> orphanTracker.adopt(adopt);
-      case AdminRequest.Discard(var orphanId) -> orphanTracker.discard(orphanId);
+      case ClusterAdminRequest.Backup backup -> readPart(backup);
+      case ClusterAdminRequest.HoldBackup hold -> hold(hold);
+      case ClusterAdminRequest.Restore _ -> orphanTracker.report();
+      case ClusterAdminRequest.Adopt adopt -> orphanTracker.adopt(adopt);
+      case ClusterAdminRequest.Discard(var orphanId) -> orphanTracker.discard(orphanId);
     };
   }
 
-  private CompletableFuture<AdminRequest.BackupPart> readPart(AdminRequest.Backup request) {
+  private CompletableFuture<ClusterAdminRequest.BackupPart> readPart(ClusterAdminRequest.Backup request) {
     var id = request.id();
     if (images.containsKey(id) || request.offset() != 0) {
       return read(request);
@@ -77,9 +77,9 @@ public final class BackupRequestHandler {
     return saved.thenCompose(_ -> read(request));
   }
 
-  private CompletableFuture<Ack> hold(AdminRequest.HoldBackup request) {
+  private CompletableFuture<Ack> hold(ClusterAdminRequest.HoldBackup request) {
     if (!request.renew()) {
-      return term.commit(new MetadataCommand.ThawExtents(request.id()));
+      return term.commit(new ClusterMetadataCommand.ThawExtents(request.id()));
     }
     if (state.dataBackup().filter(request.id()::equals).isEmpty()) {
       return backupExpired();
@@ -91,7 +91,7 @@ public final class BackupRequestHandler {
   public Stream<Problem> problems() {
     return Stream.concat(
         orphanTracker.problems(),
-        state.dataBackup().stream().map(_ -> ClusterProblems.backupRunning()));
+        state.dataBackup().stream().map(_ -> ClusterProblemFactory.backupRunning()));
   }
 
   private CompletableFuture<Ack> freeze(String id) {
@@ -103,7 +103,7 @@ public final class BackupRequestHandler {
     return drainCoordinator.withVolumesClosed(
         written,
         () ->
-            term.commit(new MetadataCommand.FreezeExtents(id))
+            term.commit(new ClusterMetadataCommand.FreezeExtents(id))
                 .thenApply(_ -> {
                   heldNanos = term.nanos();
                   return save(id);
@@ -126,7 +126,7 @@ public final class BackupRequestHandler {
     return Ack.OK;
   }
 
-  private CompletableFuture<AdminRequest.BackupPart> read(AdminRequest.Backup request) {
+  private CompletableFuture<ClusterAdminRequest.BackupPart> read(ClusterAdminRequest.Backup request) {
     var image = images.get(request.id());
     if (image == null || request.offset() < 0 || request.offset() > image.bytes().byteSize()) {
       return backupExpired();
@@ -136,7 +136,7 @@ public final class BackupRequestHandler {
         image
             .bytes()
             .asSlice(request.offset(), Math.min(PART_BYTES, totalBytes - request.offset()));
-    return completedFuture(new AdminRequest.BackupPart(totalBytes, part));
+    return completedFuture(new ClusterAdminRequest.BackupPart(totalBytes, part));
   }
 
   private void expire() {
@@ -144,7 +144,7 @@ public final class BackupRequestHandler {
     var backup = state.dataBackup();
     if (backup.isPresent() && term.hasElapsed(IDLE_TIMEOUT, heldNanos)) {
       LOG.log(Level.WARNING, "aborting a data backup: its client stopped responding");
-      term.runInBackground(term.commit(new MetadataCommand.ThawExtents(backup.get())));
+      term.runInBackground(term.commit(new ClusterMetadataCommand.ThawExtents(backup.get())));
     }
   }
 

@@ -3,18 +3,18 @@ package io.lumeo.cluster.master.restore;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.MetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.problem.Problem;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -31,11 +31,11 @@ import java.util.stream.Stream;
 public final class OrphanExtentTracker {
   private static final Logger LOG = System.getLogger(OrphanExtentTracker.class.getName());
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final ClusterState state;
   private final Map<String, DatanodeStatus> staleDatanodes = new TreeMap<>();
 
-  public OrphanExtentTracker(LeaderTerm term) {
+  public OrphanExtentTracker(LeaderTermContext term) {
     this.term = term;
     this.state = term.state();
   }
@@ -48,7 +48,7 @@ public final class OrphanExtentTracker {
         .thenCompose(pids -> {
           if (pids.isEmpty() || state.isAdmitted(node)) {
             staleDatanodes.remove(node);
-            return term.commit(new MetadataCommand.AdmitDatanode(node));
+            return term.commit(new ClusterMetadataCommand.AdmitDatanode(node));
           }
           if (staleDatanodes.put(node, status) == null) {
             LOG.log(Level.WARNING, () -> exclusionMessage(node));
@@ -57,7 +57,7 @@ public final class OrphanExtentTracker {
         });
   }
 
-  CompletableFuture<RestoreReport> report() {
+  CompletableFuture<MasterRestoreReport> report() {
     return term.confirmLeadership()
         .thenCompose(_ ->
             state
@@ -68,9 +68,9 @@ public final class OrphanExtentTracker {
                         Code.NOT_FOUND, "these masters were not restored from a backup")));
   }
 
-  CompletableFuture<Ack> adopt(AdminRequest.Adopt request) {
+  CompletableFuture<Ack> adopt(ClusterAdminRequest.Adopt request) {
     return term.commit(
-        new MetadataCommand.AdoptOrphans(
+        new ClusterMetadataCommand.AdoptOrphans(
             request.orphanId(),
             request.uuid(),
             request.name(),
@@ -81,7 +81,7 @@ public final class OrphanExtentTracker {
   CompletableFuture<Ack> discard(String id) {
     var staleDatanode = staleDatanodes.get(id);
     return staleDatanode == null
-        ? term.commit(new MetadataCommand.DiscardOrphans(id))
+        ? term.commit(new ClusterMetadataCommand.DiscardOrphans(id))
         : ClusterFutures.recover(
             deleteAllReplicas(staleDatanode),
             failure ->
@@ -93,19 +93,19 @@ public final class OrphanExtentTracker {
 
   Stream<Problem> problems() {
     var problems = new ArrayList<Problem>();
-    staleDatanodes.keySet().forEach(node -> problems.add(ClusterProblems.datanodeStale(node)));
+    staleDatanodes.keySet().forEach(node -> problems.add(ClusterProblemFactory.datanodeStale(node)));
     if (state.orphanExtentCount() > 0) {
-      problems.add(ClusterProblems.extentsOrphaned(state.orphanExtentCount()));
+      problems.add(ClusterProblemFactory.extentsOrphaned(state.orphanExtentCount()));
     }
     if (state.files().heldSegmentCount() > 0) {
-      problems.add(ClusterProblems.segmentsHeld(state.files().heldSegmentCount()));
+      problems.add(ClusterProblemFactory.segmentsHeld(state.files().heldSegmentCount()));
     }
     return problems.stream();
   }
 
   private CompletableFuture<Ack> deleteAllReplicas(DatanodeStatus status) {
     long commandIndex = state.lastCommandIndex();
-    return replicas(status, MetadataCommandCodec.MAX_LIST_SIZE)
+    return replicas(status, ClusterMetadataCommandCodec.MAX_LIST_SIZE)
         .thenCompose(pids ->
             pids.isEmpty() || state.isAdmitted(status.node())
                 ? admit(status)
@@ -124,6 +124,6 @@ public final class OrphanExtentTracker {
   }
 
   private static String exclusionMessage(String node) {
-    return ClusterProblems.datanodeStale(node).message();
+    return ClusterProblemFactory.datanodeStale(node).message();
   }
 }

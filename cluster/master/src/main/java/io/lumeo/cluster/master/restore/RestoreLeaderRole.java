@@ -3,16 +3,16 @@ package io.lumeo.cluster.master.restore;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.master.MasterMetadataBackup;
 import io.lumeo.cluster.master.leader.AdminRequestHandler;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderRole;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.protocol.Ack;
-import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
@@ -22,7 +22,7 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The leader role that restores the masters' state from a backup. It lists every datanode's
-/// replicas, [reconciles][RestoreReconciler] them with the backup, and loads the result through the
+/// replicas, [reconciles][MasterRestoreReconciler] them with the backup, and loads the result through the
 /// log. Until then the state is empty and nothing is served or deleted, so a new leader simply
 /// starts over.
 public final class RestoreLeaderRole implements LeaderRole {
@@ -58,9 +58,9 @@ public final class RestoreLeaderRole implements LeaderRole {
       DatanodeRequest.HighWaterMarks highest,
       List<ReplicaReport> replicas) {}
 
-  private final LeaderTerm term;
+  private final LeaderTermContext term;
   private final DuplicateDatanodeDetector duplicateDetector;
-  private final @Nullable MetadataBackup backup;
+  private final @Nullable MasterMetadataBackup backup;
 
   /// The incarnation of each datanode that has sent a heartbeat.
   private final Map<String, Long> seen = new TreeMap<>();
@@ -73,7 +73,7 @@ public final class RestoreLeaderRole implements LeaderRole {
   private @Nullable String lastFailure;
 
   /// @param backup null if this master was not given the backup that the others are restoring
-  public RestoreLeaderRole(LeaderTerm term, @Nullable MetadataBackup backup) {
+  public RestoreLeaderRole(LeaderTermContext term, @Nullable MasterMetadataBackup backup) {
     this.term = term;
     this.backup = backup;
     duplicateDetector = new DuplicateDatanodeDetector(term);
@@ -83,7 +83,7 @@ public final class RestoreLeaderRole implements LeaderRole {
   }
 
   @Override
-  public LeaderTerm term() {
+  public LeaderTermContext term() {
     return term;
   }
 
@@ -98,8 +98,8 @@ public final class RestoreLeaderRole implements LeaderRole {
     return switch (request) {
       case MasterRequest.Heartbeat beat ->
           duplicateDetector.check(beat.status()).thenCompose(_ -> heartbeat(beat.status()));
-      case AdminRequest.Restore(var excluded) -> report(excluded);
-      case AdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
+      case ClusterAdminRequest.Restore(var excluded) -> report(excluded);
+      case ClusterAdminRequest.AddToken token -> AdminRequestHandler.addToken(term, token);
       default ->
           ClusterException.failure(
               Code.BUSY,
@@ -153,11 +153,11 @@ public final class RestoreLeaderRole implements LeaderRole {
         });
   }
 
-  private CompletableFuture<RestoreReport> report(List<String> excluded) {
+  private CompletableFuture<MasterRestoreReport> report(List<String> excluded) {
     excludedNodes.addAll(excluded);
     var reasons = Stream.concat(waitReasons().stream(), Optional.ofNullable(lastFailure).stream());
     return completedFuture(
-        new RestoreReport(
+        new MasterRestoreReport(
             null,
             reasons.toList(),
             List.copyOf(listings.keySet()),
@@ -199,7 +199,7 @@ public final class RestoreLeaderRole implements LeaderRole {
   private void advance() {
     if (!term.state().isLoading()) {
       // Marks the state, so that a leader without the backup does not begin an empty cluster.
-      term.runInBackground(term.commit(new MetadataCommand.LoadState(0, "", false)));
+      term.runInBackground(term.commit(new ClusterMetadataCommand.LoadState(0, "", false)));
     } else if (backup != null
         && !loading
         && waitReasons().isEmpty()
@@ -221,7 +221,7 @@ public final class RestoreLeaderRole implements LeaderRole {
     }
   }
 
-  private CompletableFuture<byte[]> reconcile(MetadataBackup from) {
+  private CompletableFuture<byte[]> reconcile(MasterMetadataBackup from) {
     var all = List.copyOf(listings.values());
     int randomOffset = term.loop().random().nextInt();
     var now = term.loop().now();
@@ -239,7 +239,7 @@ public final class RestoreLeaderRole implements LeaderRole {
     var text =
         Base64.getEncoder().encodeToString(Arrays.copyOfRange(image, part * PART_BYTES, end));
     boolean last = end == image.length;
-    return term.commit(new MetadataCommand.LoadState(part, text, last))
+    return term.commit(new ClusterMetadataCommand.LoadState(part, text, last))
         .thenCompose(_ -> last ? ClusterFutures.done() : load(image, part + 1));
   }
 }

@@ -3,11 +3,11 @@ package io.lumeo.cluster.master.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class ExtentOpenerTest {
   private final MasterFixture master = new MasterFixture();
-  private final LeaderTerm term = master.term;
+  private final LeaderTermContext term = master.term;
   private final ExtentOpener extentOpener =
       new ExtentOpener(
           term, new ExtentOpenBarrier(term), new ReplicaFencer(term, new FailureDetector(term)));
@@ -25,7 +25,7 @@ class ExtentOpenerTest {
       new VolumeLease(
           "v",
           master
-              .await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1)))
+              .await(term.propose(new ClusterMetadataCommand.GrantLease("v", "g", "g", 1, 1)))
               .commandIndex());
 
   @Test
@@ -56,7 +56,7 @@ class ExtentOpenerTest {
     assertThat(master.failure(open(first, "a", "b"))).isEqualTo(Code.BUSY);
   }
 
-  private CompletableFuture<ExtentSlot> open(long seenGeneration, String... failed) {
+  private CompletableFuture<ExtentMapEntry> open(long seenGeneration, String... failed) {
     return extentOpener.open(new MasterRequest.OpenSlot(lease, 0, seenGeneration, List.of(failed)));
   }
 }

@@ -3,13 +3,13 @@ package io.lumeo.cluster.master.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
-import io.lumeo.cluster.master.leader.LeaderTerm;
+import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.membership.FailureDetector;
 import io.lumeo.cluster.master.repair.ResyncCoordinator;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import java.util.List;
@@ -20,20 +20,20 @@ import org.junit.jupiter.api.Test;
 /// Each test starts with an extent whose writer has just lost its lease.
 class ExtentRecoveryManagerTest {
   private final MasterFixture master = new MasterFixture();
-  private final LeaderTerm term = master.term;
+  private final LeaderTermContext term = master.term;
   private ExtentRecoveryManager recovery;
-  private ExtentSlot slot;
+  private ExtentMapEntry slot;
 
   @BeforeEach
   void loseTheWriter() {
     var fencer = new ReplicaFencer(term, new FailureDetector(term));
     long epoch =
         master
-            .await(term.propose(new MetadataCommand.GrantLease("v", "g", "g", 1, 1)))
+            .await(term.propose(new ClusterMetadataCommand.GrantLease("v", "g", "g", 1, 1)))
             .commandIndex();
     var open = new MasterRequest.OpenSlot(new VolumeLease("v", epoch), 0, 0, List.of());
     slot = master.await(new ExtentOpener(term, new ExtentOpenBarrier(term), fencer).open(open));
-    master.await(term.commit(new MetadataCommand.EndLease("v", epoch)));
+    master.await(term.commit(new ClusterMetadataCommand.EndLease("v", epoch)));
     recovery = new ExtentRecoveryManager(term, fencer, new ResyncCoordinator(term));
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.files.FileSpanRow;
 import io.lumeo.cluster.metadata.files.FileVersionRow;
-import io.lumeo.cluster.metadata.files.UploadRow;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.metadata.files.MultipartUploadRow;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.io.IOException;
@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// The snapshot codec for [FileMetadataTables], whose output follows that of
-/// [MetadataSnapshotCodec]. It writes segments, spans, versions, pending uploads, multipart
+/// [MasterStateSnapshotCodec]. It writes segments, spans, versions, pending uploads, multipart
 /// uploads, rules, properties and recent changes, each as a count followed by rows, using
-/// [SnapshotFrameCodec]. Reference counts are recomputed on load.
+/// [RaftSnapshotFrameCodec]. Reference counts are recomputed on load.
 final class FileTablesCodec {
 
   private FileTablesCodec() {}
@@ -39,7 +39,7 @@ final class FileTablesCodec {
 
   private static final class TableWriter {
     private final OutputStream stream;
-    private final SnapshotFrameCodec frames = new SnapshotFrameCodec();
+    private final RaftSnapshotFrameCodec frames = new RaftSnapshotFrameCodec();
     private final BinaryEncoder out = new BinaryEncoder();
 
     TableWriter(OutputStream stream) {
@@ -89,7 +89,7 @@ final class FileTablesCodec {
       out.number(row.replacedMillis).flag(row.deleted);
     }
 
-    private void writeUpload(UploadRow row) {
+    private void writeUpload(MultipartUploadRow row) {
       out.json(row.upload);
       out.list(
           row.parts.values(), each -> out.json(each.part()).list(each.spans(), this::writeSpanRef));
@@ -103,7 +103,7 @@ final class FileTablesCodec {
   private static final class TableReader {
     private final FileMetadataTables files;
     private final InputStream stream;
-    private final SnapshotFrameCodec frames = new SnapshotFrameCodec();
+    private final RaftSnapshotFrameCodec frames = new RaftSnapshotFrameCodec();
     private final BinaryDecoder in = new BinaryDecoder(new byte[0]);
 
     TableReader(FileMetadataTables files, InputStream stream) {
@@ -168,14 +168,14 @@ final class FileTablesCodec {
     }
 
     private void readUpload() {
-      var row = new UploadRow(in.json(MultipartUpload.class));
+      var row = new MultipartUploadRow(in.json(MultipartUpload.class));
       files.add(row);
-      in.list(() -> new UploadRow.PartRow(in.json(MultipartUpload.Part.class), readSpanRefs()))
+      in.list(() -> new MultipartUploadRow.PartRow(in.json(MultipartUpload.Part.class), readSpanRefs()))
           .forEach(part -> files.add(row, part));
     }
 
     private void readRule() {
-      var rule = in.json(DirectoryRule.class);
+      var rule = in.json(DirectoryStorageRule.class);
       files.rules.put(rule.prefix(), rule);
     }
 

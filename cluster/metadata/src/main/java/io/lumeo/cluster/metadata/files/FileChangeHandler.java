@@ -2,12 +2,12 @@ package io.lumeo.cluster.metadata.files;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
-import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Validates and applies [FileChange]s. A rejected change has no effect.
+/// Validates and applies [ClusterFileChange]s. A rejected change has no effect.
 public final class FileChangeHandler {
   /// Covers several seconds of changes at peak rate, which is as long as a client retries.
   private static final int MAX_RECENT_CHANGES = 1 << 16;
@@ -30,15 +30,15 @@ public final class FileChangeHandler {
   private static final int MAX_CHECKSUM_LENGTH = 100;
 
   private final FileMetadataTables files;
-  private final SegmentChangeHandler segments;
+  private final FileSegmentChangeHandler segments;
   private final Instant at;
 
   /// The id of the object that the change creates.
   private final long id;
 
-  private FileChangeHandler(MetadataTables tables, Instant at) {
+  private FileChangeHandler(ClusterMetadataTables tables, Instant at) {
     this.files = tables.files;
-    this.segments = new SegmentChangeHandler(tables, at);
+    this.segments = new FileSegmentChangeHandler(tables, at);
     this.at = at;
     this.id = tables.nextCommandIndex();
   }
@@ -46,7 +46,7 @@ public final class FileChangeHandler {
   /// Applies a change and returns the id for its reply.
   ///
   /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
-  public static long commit(MetadataTables tables, MetadataCommand.ChangeFiles command)
+  public static long commit(ClusterMetadataTables tables, ClusterMetadataCommand.ChangeFiles command)
       throws ClusterException {
     var recent = tables.files.recentChanges;
     var earlier = recent.get(command.id());
@@ -63,41 +63,41 @@ public final class FileChangeHandler {
     return result;
   }
 
-  private long apply(FileChange change) throws ClusterException {
+  private long apply(ClusterFileChange change) throws ClusterException {
     switch (change) {
-      case FileChange.Delete c -> {
+      case ClusterFileChange.Delete c -> {
         return delete(c);
       }
-      case FileChange.Restore c -> {
+      case ClusterFileChange.Restore c -> {
         return restore(c.path());
       }
-      case FileChange.AppendSpan c -> append(c);
-      case FileChange.DiscardPendingUpload c -> discard(c.pendingUpload());
-      case FileChange.Put c -> put(c);
-      case FileChange.Copy c -> copy(c);
-      case FileChange.Purge c ->
+      case ClusterFileChange.AppendSpan c -> append(c);
+      case ClusterFileChange.DiscardPendingUpload c -> discard(c.pendingUpload());
+      case ClusterFileChange.Put c -> put(c);
+      case ClusterFileChange.Copy c -> copy(c);
+      case ClusterFileChange.Purge c ->
           Optional.ofNullable(files.versions.get(c.version())).ifPresent(files::remove);
-      case FileChange.ExpireVersions c -> expire(c.after());
-      case FileChange.BeginUpload c -> beginUpload(c);
-      case FileChange.PutPart c -> putPart(c);
-      case FileChange.CompleteUpload c -> completeUpload(c);
-      case FileChange.AbortUpload c -> abortUpload(c);
-      case FileChange.SetRule c -> setRule(c.rule());
-      case FileChange.RemoveRule c -> removeRule(c.prefix());
-      case FileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
-      case FileChange.EndVersioning c -> endVersioning(directory(c.bucket()));
-      case FileChange.SetProperty c -> setProperty(c);
-      case FileChange.CreateSegment c -> segments.create(c.redundancy());
-      case FileChange.SealSegment c -> segments.seal(c.segment());
-      case FileChange.MoveSpan c -> segments.move(c);
-      case FileChange.DropSegment c -> segments.drop(c.segment());
+      case ClusterFileChange.ExpireVersions c -> expire(c.after());
+      case ClusterFileChange.BeginUpload c -> beginUpload(c);
+      case ClusterFileChange.PutPart c -> putPart(c);
+      case ClusterFileChange.CompleteUpload c -> completeUpload(c);
+      case ClusterFileChange.AbortUpload c -> abortUpload(c);
+      case ClusterFileChange.SetRule c -> setRule(c.rule());
+      case ClusterFileChange.RemoveRule c -> removeRule(c.prefix());
+      case ClusterFileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
+      case ClusterFileChange.EndVersioning c -> endVersioning(directory(c.bucket()));
+      case ClusterFileChange.SetProperty c -> setProperty(c);
+      case ClusterFileChange.CreateSegment c -> segments.create(c.redundancy());
+      case ClusterFileChange.SealSegment c -> segments.seal(c.segment());
+      case ClusterFileChange.MoveSpan c -> segments.move(c);
+      case ClusterFileChange.DropSegment c -> segments.drop(c.segment());
     }
     return id;
   }
 
   // Pending uploads
 
-  private void append(FileChange.AppendSpan change) throws ClusterException {
+  private void append(ClusterFileChange.AppendSpan change) throws ClusterException {
     requireMemory();
     var pendingUpload = pendingSpans(change.pendingUpload(), change.index());
     var span = segments.validateSpan(change.written());
@@ -125,7 +125,7 @@ public final class FileChangeHandler {
     return found;
   }
 
-  private List<FileSpanRow> spans(FileChange.UploadContent content) throws ClusterException {
+  private List<FileSpanRow> spans(ClusterFileChange.UploadContent content) throws ClusterException {
     var spans = new ArrayList<>(pendingSpans(content.pendingUpload(), content.pendingSpans()));
     var last = content.last();
     if (last != null) {
@@ -135,7 +135,7 @@ public final class FileChangeHandler {
   }
 
   /// Must be called after the spans are referenced by their new owner.
-  private void releaseContent(FileChange.UploadContent content, List<FileSpanRow> spans) {
+  private void releaseContent(ClusterFileChange.UploadContent content, List<FileSpanRow> spans) {
     discard(content.pendingUpload());
     if (!spans.isEmpty()) {
       spans.getLast().segment.writtenAt = at;
@@ -144,15 +144,15 @@ public final class FileChangeHandler {
 
   // Files
 
-  private void put(FileChange.Put change) throws ClusterException {
+  private void put(ClusterFileChange.Put change) throws ClusterException {
     var packed =
-        FileVersionRow.pack(change.content().etag(), FilePaths.validate(change.metadata()));
+        FileVersionRow.pack(change.content().etag(), ClusterFilePaths.validate(change.metadata()));
     var spans = spans(change.content());
     publish(change.path(), change.precondition(), packed, spans);
     releaseContent(change.content(), spans);
   }
 
-  private void copy(FileChange.Copy change) throws ClusterException {
+  private void copy(ClusterFileChange.Copy change) throws ClusterException {
     var source = files.versions.get(change.source());
     if (source == null || source.deleteMarker) {
       throw FileVersion.notFound(change.source());
@@ -161,7 +161,7 @@ public final class FileChangeHandler {
     var packed =
         metadata == null
             ? source.packed
-            : FileVersionRow.pack(source.etag(), FilePaths.validate(metadata));
+            : FileVersionRow.pack(source.etag(), ClusterFilePaths.validate(metadata));
     publish(change.path(), change.precondition(), packed, source.spans);
   }
 
@@ -169,13 +169,13 @@ public final class FileChangeHandler {
       String path, FilePrecondition precondition, byte[] packed, List<FileSpanRow> spans)
       throws ClusterException {
     requireMemory();
-    checkPrecondition(precondition, FilePaths.validate(path));
+    checkPrecondition(precondition, ClusterFilePaths.validate(path));
     var row = new FileVersionRow(id, path, at.toEpochMilli(), packed, spans, false);
     replace(row, files.rule(path).keepVersions());
   }
 
-  private long delete(FileChange.Delete change) throws ClusterException {
-    var path = FilePaths.validate(change.path());
+  private long delete(ClusterFileChange.Delete change) throws ClusterException {
+    var path = ClusterFilePaths.validate(change.path());
     checkPrecondition(change.precondition(), path);
     var rule = files.rule(path);
     var row = files.current.get(path);
@@ -250,14 +250,14 @@ public final class FileChangeHandler {
 
   // Multipart uploads
 
-  private void beginUpload(FileChange.BeginUpload change) throws ClusterException {
+  private void beginUpload(ClusterFileChange.BeginUpload change) throws ClusterException {
     requireMemory();
-    var path = FilePaths.validate(change.path());
+    var path = ClusterFilePaths.validate(change.path());
     files.add(
-        new UploadRow(new MultipartUpload(id, path, at, FilePaths.validate(change.metadata()))));
+        new MultipartUploadRow(new MultipartUpload(id, path, at, ClusterFilePaths.validate(change.metadata()))));
   }
 
-  private void putPart(FileChange.PutPart change) throws ClusterException {
+  private void putPart(ClusterFileChange.PutPart change) throws ClusterException {
     requireMemory();
     var row = upload(change.upload());
     if (change.number() < 1 || change.number() > MultipartUpload.MAX_PARTS) {
@@ -277,11 +277,11 @@ public final class FileChangeHandler {
             change.content().etag(),
             change.checksum(),
             at);
-    files.add(row, new UploadRow.PartRow(part, List.copyOf(spans)));
+    files.add(row, new MultipartUploadRow.PartRow(part, List.copyOf(spans)));
     releaseContent(change.content(), spans);
   }
 
-  private void completeUpload(FileChange.CompleteUpload change) throws ClusterException {
+  private void completeUpload(ClusterFileChange.CompleteUpload change) throws ClusterException {
     var row = upload(change.upload());
     var spans = new ArrayList<FileSpanRow>();
     int previous = 0;
@@ -302,19 +302,19 @@ public final class FileChangeHandler {
     }
     var metadata = new TreeMap<>(row.upload.metadata());
     metadata.putAll(change.extraMetadata());
-    var packed = FileVersionRow.pack(change.etag(), FilePaths.validate(metadata));
+    var packed = FileVersionRow.pack(change.etag(), ClusterFilePaths.validate(metadata));
     publish(row.upload.path(), change.precondition(), packed, spans);
     files.remove(row);
   }
 
-  private void abortUpload(FileChange.AbortUpload change) throws ClusterException {
+  private void abortUpload(ClusterFileChange.AbortUpload change) throws ClusterException {
     var row = upload(change.upload());
     if (!change.ifIdle() || row.isIdle(at)) {
       files.remove(row);
     }
   }
 
-  private UploadRow upload(long upload) throws ClusterException {
+  private MultipartUploadRow upload(long upload) throws ClusterException {
     var row = files.uploads.get(upload);
     if (row == null) {
       throw MultipartUpload.notFound(upload);
@@ -324,16 +324,16 @@ public final class FileChangeHandler {
 
   // Rules and properties
 
-  private void setRule(DirectoryRule rule) throws ClusterException {
+  private void setRule(DirectoryStorageRule rule) throws ClusterException {
     if (!rule.prefix().isEmpty()) {
-      FilePaths.validate(rule.prefix());
+      ClusterFilePaths.validate(rule.prefix());
     }
-    SegmentChangeHandler.validate(rule.redundancy());
+    FileSegmentChangeHandler.validate(rule.redundancy());
     for (var keep : List.of(rule.keepVersions(), rule.keepTrash())) {
-      if (keep.isNegative() || keep.compareTo(DirectoryRule.FOREVER) > 0) {
+      if (keep.isNegative() || keep.compareTo(DirectoryStorageRule.FOREVER) > 0) {
         throw invalid(
             "invalid retention period %s: must be between 0 and %d days"
-                .formatted(keep, DirectoryRule.FOREVER.toDays()));
+                .formatted(keep, DirectoryStorageRule.FOREVER.toDays()));
       }
     }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
@@ -347,7 +347,7 @@ public final class FileChangeHandler {
 
   private void removeRule(String prefix) {
     files.rules.remove(prefix);
-    files.rules.putIfAbsent("", DirectoryRule.DEFAULT);
+    files.rules.putIfAbsent("", DirectoryStorageRule.DEFAULT);
   }
 
   private void enableVersioning(String directory) throws ClusterException {
@@ -364,13 +364,13 @@ public final class FileChangeHandler {
     }
   }
 
-  private static DirectoryRule versioned(String directory, DirectoryRule template) {
-    return new DirectoryRule(
-        directory, DirectoryRule.FOREVER, template.keepTrash(), template.redundancy());
+  private static DirectoryStorageRule versioned(String directory, DirectoryStorageRule template) {
+    return new DirectoryStorageRule(
+        directory, DirectoryStorageRule.FOREVER, template.keepTrash(), template.redundancy());
   }
 
   private static String directory(String bucket) throws ClusterException {
-    if (FilePaths.validate(bucket).contains("/")) {
+    if (ClusterFilePaths.validate(bucket).contains("/")) {
       throw invalid(
           "invalid bucket name '%s': expected a top-level directory name without a slash"
               .formatted(bucket));
@@ -378,15 +378,15 @@ public final class FileChangeHandler {
     return bucket + "/";
   }
 
-  private void setProperty(FileChange.SetProperty change) throws ClusterException {
-    var key = FilePaths.validate(change.key());
+  private void setProperty(ClusterFileChange.SetProperty change) throws ClusterException {
+    var key = ClusterFilePaths.validate(change.key());
     var value = change.value();
     if (value != null) {
       var expected = change.expected();
       if (expected == null || value.length() > expected.length()) {
         requireMemory();
       }
-      if (FilePaths.utf8Length(value) > MAX_PROPERTY_BYTES) {
+      if (ClusterFilePaths.utf8Length(value) > MAX_PROPERTY_BYTES) {
         throw invalid("property %s must not exceed %d bytes".formatted(key, MAX_PROPERTY_BYTES));
       }
     }

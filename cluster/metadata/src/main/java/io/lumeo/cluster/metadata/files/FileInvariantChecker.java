@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata.files;
 
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Objects;
 public final class FileInvariantChecker {
   private FileInvariantChecker() {}
 
-  public static List<String> violations(MetadataTables tables) {
+  public static List<String> violations(ClusterMetadataTables tables) {
     var files = tables.files;
     var found = new ArrayList<String>();
     var refCounts = countReferences(files);

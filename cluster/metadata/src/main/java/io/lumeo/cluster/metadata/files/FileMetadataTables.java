@@ -3,7 +3,7 @@ package io.lumeo.cluster.metadata.files;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.files.DirectoryRule;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,18 +27,18 @@ public final class FileMetadataTables {
   final ExtentGeometry geometry;
 
   /// The latest version of each file that is not deleted.
-  public final TreeMap<String, FileVersionRow> current = new TreeMap<>(FilePaths.ORDER);
+  public final TreeMap<String, FileVersionRow> current = new TreeMap<>(ClusterFilePaths.ORDER);
 
   /// All other versions and delete markers, the oldest first. No list is empty, and that of a path
   /// without a current version ends with a marker.
-  final TreeMap<String, List<FileVersionRow>> history = new TreeMap<>(FilePaths.ORDER);
+  final TreeMap<String, List<FileVersionRow>> history = new TreeMap<>(ClusterFilePaths.ORDER);
 
   public final TreeMap<Long, FileVersionRow> versions = new TreeMap<>();
   public final TreeMap<Long, List<FileSpanRow>> pendingUploads = new TreeMap<>();
-  public final TreeMap<Long, UploadRow> uploads = new TreeMap<>();
-  public final TreeMap<UploadRow.Key, UploadRow> uploadsByPath = new TreeMap<>(UploadRow.Key.ORDER);
-  public final TreeMap<String, DirectoryRule> rules = new TreeMap<>(FilePaths.ORDER);
-  public final TreeMap<String, String> properties = new TreeMap<>(FilePaths.ORDER);
+  public final TreeMap<Long, MultipartUploadRow> uploads = new TreeMap<>();
+  public final TreeMap<MultipartUploadRow.Key, MultipartUploadRow> uploadsByPath = new TreeMap<>(MultipartUploadRow.Key.ORDER);
+  public final TreeMap<String, DirectoryStorageRule> rules = new TreeMap<>(ClusterFilePaths.ORDER);
+  public final TreeMap<String, String> properties = new TreeMap<>(ClusterFilePaths.ORDER);
   public final TreeMap<Long, FileSegmentRow> segments = new TreeMap<>();
   public final TreeMap<Long, FileSegmentRow> unsealed = new TreeMap<>();
 
@@ -53,11 +53,11 @@ public final class FileMetadataTables {
 
   public FileMetadataTables(ExtentGeometry geometry) {
     this.geometry = geometry;
-    rules.put("", DirectoryRule.DEFAULT);
+    rules.put("", DirectoryStorageRule.DEFAULT);
   }
 
   /// Returns the rule with the longest matching prefix.
-  DirectoryRule rule(String path) {
+  DirectoryStorageRule rule(String path) {
     for (var bound = path; ; ) {
       var rule = requireNonNull(rules.floorEntry(bound)).getValue();
       if (path.startsWith(rule.prefix())) {
@@ -138,13 +138,13 @@ public final class FileMetadataTables {
 
   // Uploads and properties
 
-  public void add(UploadRow row) {
+  public void add(MultipartUploadRow row) {
     uploads.put(row.upload.id(), row);
     uploadsByPath.put(row.key(), row);
     memoryBytes += row.memoryBytes();
   }
 
-  public void add(UploadRow row, UploadRow.PartRow part) {
+  public void add(MultipartUploadRow row, MultipartUploadRow.PartRow part) {
     retain(part.spans());
     memoryBytes += part.memoryBytes();
     var replaced = row.parts.put(part.part().number(), part);
@@ -153,14 +153,14 @@ public final class FileMetadataTables {
     }
   }
 
-  void remove(UploadRow row) {
+  void remove(MultipartUploadRow row) {
     uploads.remove(row.upload.id());
     uploadsByPath.remove(row.key());
     memoryBytes -= row.memoryBytes();
     row.parts.values().forEach(this::releasePart);
   }
 
-  private void releasePart(UploadRow.PartRow part) {
+  private void releasePart(MultipartUploadRow.PartRow part) {
     memoryBytes -= part.memoryBytes();
     release(part.spans());
   }
@@ -189,7 +189,7 @@ public final class FileMetadataTables {
   }
 
   private SortedMap<String, String> keys() {
-    return properties.subMap(S3PropertyKeys.KEY, FilePaths.prefixUpperBound(S3PropertyKeys.KEY));
+    return properties.subMap(S3PropertyKeys.KEY, ClusterFilePaths.prefixUpperBound(S3PropertyKeys.KEY));
   }
 
   private static long memoryBytes(String key, @Nullable String value) {

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata.files;
 
-import io.lumeo.cluster.protocol.files.FilePage;
-import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Executes one [FileQuery]. A directory takes one step regardless of its size.
+/// Executes one [FileListingQuery]. A directory takes one step regardless of its size.
 public final class FileQueryExecutor {
   /// Limits how many paths without results are skipped, so an empty page is not necessarily the
   /// last.
@@ -20,7 +20,7 @@ public final class FileQueryExecutor {
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
   private final FileMetadataTables tables;
-  private final FileQuery query;
+  private final FileListingQuery query;
   private final int limit;
   private final List<FileVersion> files = new ArrayList<>();
   private final List<String> directories = new ArrayList<>();
@@ -33,15 +33,15 @@ public final class FileQueryExecutor {
 
   private Iterator<FileVersionRow> remaining = Collections.emptyIterator();
 
-  public FileQueryExecutor(FileMetadataTables tables, FileQuery query) {
+  public FileQueryExecutor(FileMetadataTables tables, FileListingQuery query) {
     this.tables = tables;
     this.query = query;
-    this.limit = Math.clamp(query.limit(), 0, FileQuery.MAX_LIMIT);
+    this.limit = Math.clamp(query.limit(), 0, FileListingQuery.MAX_LIMIT);
     this.after = query.after();
     this.afterVersion = query.afterVersion();
   }
 
-  public FilePage page() {
+  public FileListingPage page() {
     var path = first();
     for (int steps = 0; path != null && path.startsWith(query.prefix()); steps++) {
       var directory = directoryOf(path);
@@ -59,22 +59,22 @@ public final class FileQueryExecutor {
         }
         directories.add(directory);
         advanceTo(directory, 0, directory.length());
-        path = next(FilePaths.prefixUpperBound(directory), false);
+        path = next(ClusterFilePaths.prefixUpperBound(directory), false);
       } else if (addAll(rows)) {
         path = next(path, false);
       } else {
         return truncatedPage();
       }
     }
-    return new FilePage(files, directories, null, false);
+    return new FileListingPage(files, directories, null, false);
   }
 
   private @Nullable String first() {
-    if (FilePaths.ORDER.compare(after, query.prefix()) < 0) {
+    if (ClusterFilePaths.ORDER.compare(after, query.prefix()) < 0) {
       return next(query.prefix(), true);
     }
     return after.startsWith(query.prefix()) && after.equals(directoryOf(after))
-        ? next(FilePaths.prefixUpperBound(after), false)
+        ? next(ClusterFilePaths.prefixUpperBound(after), false)
         : next(after, afterVersion != 0);
   }
 
@@ -84,14 +84,14 @@ public final class FileQueryExecutor {
     }
     cursor = remaining.hasNext() ? remaining.next() : null;
     var current = cursor == null ? null : cursor.path;
-    if (query.scope() == FileQuery.Scope.CURRENT) {
+    if (query.scope() == FileListingQuery.Scope.CURRENT) {
       return current;
     }
     var old = inclusive ? tables.history.ceilingKey(from) : tables.history.higherKey(from);
-    if (query.scope() == FileQuery.Scope.TRASH || current == null) {
+    if (query.scope() == FileListingQuery.Scope.TRASH || current == null) {
       return old;
     }
-    return old != null && FilePaths.ORDER.compare(old, current) < 0 ? old : current;
+    return old != null && ClusterFilePaths.ORDER.compare(old, current) < 0 ? old : current;
   }
 
   private @Nullable FileVersionRow currentAt(String path) {
@@ -130,7 +130,7 @@ public final class FileQueryExecutor {
         return false;
       }
       files.add(row.view(row.equals(cursor) || row.equals(tables.latest(row.path))));
-      long version = query.scope() == FileQuery.Scope.VERSIONS ? row.id : 0;
+      long version = query.scope() == FileListingQuery.Scope.VERSIONS ? row.id : 0;
       advanceTo(row.path, version, row.path.length() + row.packed.length);
     }
     return true;
@@ -146,10 +146,10 @@ public final class FileQueryExecutor {
     return files.size() + directories.size() >= limit || pageBytes >= MAX_PAGE_BYTES;
   }
 
-  private FilePage truncatedPage() {
+  private FileListingPage truncatedPage() {
     var next =
-        new FileQuery(
+        new FileListingQuery(
             query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
-    return new FilePage(files, directories, next, false);
+    return new FileListingPage(files, directories, next, false);
   }
 }

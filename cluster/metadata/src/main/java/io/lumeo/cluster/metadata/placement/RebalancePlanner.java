@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.placement;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.PlacementViolationPage;
 import io.lumeo.cluster.metadata.ReplicaMove;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.ArrayList;
@@ -26,9 +26,9 @@ public final class RebalancePlanner {
   /// The maximum number of extents per datanode to consider for a move.
   private static final int MAX_CANDIDATES = 4096;
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public RebalancePlanner(MetadataTables tables) {
+  public RebalancePlanner(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -229,7 +229,7 @@ public final class RebalancePlanner {
         return OptionalLong.empty();
       }
       bytes += placement.copyBytes(extent, ReplicaPlacementPolicy.holdsParent(from, extent));
-      pinned += extent.admittedProvisioning() == ExtentProvisioning.PINNED ? 1 : 0;
+      pinned += extent.admittedProvisioning() == ExtentProvisioningType.PINNED ? 1 : 0;
     }
     boolean hasCapacity =
         to.space.hasCapacity(bytes, false) && (pinned == 0 || to.space.hasPinCapacity(pinned));

@@ -1,27 +1,27 @@
 package io.lumeo.cluster.metadata.placement;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 
 /// Applies the commands that add and remove replicas. It changes the current replicas only while
 /// the extent is closed; otherwise a new generation is required. Methods return the pid.
 public final class ReplicaCommandHandler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public ReplicaCommandHandler(MetadataTables tables) {
+  public ReplicaCommandHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
   /// Updates the repair settings.
   ///
   /// @throws ClusterException `INVALID` if the rate is negative
-  public void configure(MetadataCommand.SetRepair command) throws ClusterException {
+  public void configure(ClusterMetadataCommand.SetRepair command) throws ClusterException {
     if (command.bytesPerSecond() < 0) {
       throw new ClusterException(
           Code.INVALID, "the repair rate must not be negative; use 0 for no limit");
@@ -33,7 +33,7 @@ public final class ReplicaCommandHandler {
   ///
   /// @throws ClusterException if either does not exist, the extent was never opened, or the
   ///   datanode is already current, full, or on a machine with another fragment of the stripe
-  public long add(MetadataCommand.AddReplica command) throws ClusterException {
+  public long add(ClusterMetadataCommand.AddReplica command) throws ClusterException {
     var extent = tables.extent(command.pid());
     var node = tables.node(command.node());
     if (extent.generation == 0) {
@@ -66,7 +66,7 @@ public final class ReplicaCommandHandler {
           extent,
           () -> {
             extent.assignTo(nodes);
-            extent.setFlags(node, PackedReplica.UNREPORTED, extent.isThin());
+            extent.setFlags(node, PackedReplicaState.UNREPORTED, extent.isThin());
             extent.expectCopy(node, ReplicaPlacementPolicy.holdsParent(node, extent));
           });
     }
@@ -77,7 +77,7 @@ public final class ReplicaCommandHandler {
   ///
   /// @throws ClusterException if the replica does not exist, or the extent has changed, is active
   ///   or was never opened
-  public long markCurrent(MetadataCommand.MarkReplicaCurrent command) throws ClusterException {
+  public long markCurrent(ClusterMetadataCommand.MarkReplicaCurrent command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = requireAssigned(command.pid(), command.version(), node);
     requireQuiescent(extent);
@@ -85,7 +85,7 @@ public final class ReplicaCommandHandler {
       throw new ClusterException(
           Code.REFUSED, "extent " + extent.pid + " was never opened, so no replica is current");
     }
-    tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplica.CURRENT, true));
+    tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplicaState.CURRENT, true));
     return extent.pid;
   }
 
@@ -93,12 +93,12 @@ public final class ReplicaCommandHandler {
   ///
   /// @throws ClusterException if the replica does not exist or is not
   ///   [removable][#requireRemovable], or the extent has changed
-  public long drop(MetadataCommand.DropReplica command) throws ClusterException {
+  public long drop(ClusterMetadataCommand.DropReplica command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = requireAssigned(command.pid(), command.version(), node);
     requireRemovable(extent, node);
     if (command.keepAssignment()) {
-      tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplica.CURRENT, false));
+      tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplicaState.CURRENT, false));
     } else {
       unassign(extent, node);
     }

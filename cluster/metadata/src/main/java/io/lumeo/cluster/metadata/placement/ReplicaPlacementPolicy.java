@@ -1,13 +1,13 @@
 package io.lumeo.cluster.metadata.placement;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.metadata.space.DatanodeSpaceAccounting;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.util.ArrayList;
@@ -28,9 +28,9 @@ public final class ReplicaPlacementPolicy {
   /// The space that a replica requires on a datanode.
   private record SpaceRequirement(long bytes, boolean pinned, boolean mayUseReserve) {}
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public ReplicaPlacementPolicy(MetadataTables tables) {
+  public ReplicaPlacementPolicy(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -66,7 +66,7 @@ public final class ReplicaPlacementPolicy {
   /// @throws ClusterException `BUSY` if too few datanodes are in service, `NO_SPACE` if too few
   ///   have free space
   public List<DatanodeRow> forFirstWrite(
-      ClusterVolumeRow volume, ExtentRow extent, ExtentProvisioning provisioning, boolean child)
+      ClusterVolumeRow volume, ExtentRow extent, ExtentProvisioningType provisioning, boolean child)
       throws ClusterException {
     int minReplicas = volume.volume.options().minReplicas();
     var nodes =
@@ -74,7 +74,7 @@ public final class ReplicaPlacementPolicy {
     if (child && nodes.size() < extent.lineage.replicas) {
       nodes =
           fillPlacement(
-              extent, requirement(ExtentProvisioning.THIN, true), DatanodeRow::acceptsReplicas);
+              extent, requirement(ExtentProvisioningType.THIN, true), DatanodeRow::acceptsReplicas);
     }
     if (nodes.size() < minReplicas) {
       throw inService() < minReplicas
@@ -95,7 +95,7 @@ public final class ReplicaPlacementPolicy {
   /// extent is not a reservation.
   public Optional<String> reservationBlockReason(ExtentRow extent, DatanodeRow node) {
     if (extent.generation > 0
-        || extent.requiredProvisioning() == ExtentProvisioning.THIN
+        || extent.requiredProvisioning() == ExtentProvisioningType.THIN
         || !forRelocatedReservation(extent).contains(node)) {
       return Optional.empty();
     }
@@ -149,7 +149,7 @@ public final class ReplicaPlacementPolicy {
       return new PlacementResult.Found(best.id());
     }
     return new PlacementResult.None(
-        extent.admittedProvisioning() == ExtentProvisioning.PINNED
+        extent.admittedProvisioning() == ExtentProvisioningType.PINNED
             ? "no other datanode has enough free space in its performance tier; add a fast disk"
             : NO_SPACE);
   }
@@ -159,19 +159,19 @@ public final class ReplicaPlacementPolicy {
     return meets(
         node,
         new SpaceRequirement(
-            bytes, extent.admittedProvisioning() == ExtentProvisioning.PINNED, true));
+            bytes, extent.admittedProvisioning() == ExtentProvisioningType.PINNED, true));
   }
 
   /// Returns the space that one more replica of the extent would use.
   long copyBytes(ExtentRow extent, boolean colocatedWithParent) {
-    if (!extent.isThin() || extent.admittedProvisioning() != ExtentProvisioning.THIN) {
+    if (!extent.isThin() || extent.admittedProvisioning() != ExtentProvisioningType.THIN) {
       return tables.geometry.extentBytes();
     }
     return (long) extent.copyBlocks(colocatedWithParent) * tables.geometry.blockBytes();
   }
 
   /// Whether all these datanodes can reserve one more extent, using their reserve if necessary.
-  public boolean canReserve(List<DatanodeRow> nodes, ExtentProvisioning provisioning) {
+  public boolean canReserve(List<DatanodeRow> nodes, ExtentProvisioningType provisioning) {
     return nodes.stream().allMatch(node -> meets(node, requirement(provisioning, true)));
   }
 
@@ -186,7 +186,7 @@ public final class ReplicaPlacementPolicy {
         hosts += other.status().host().equals(node.status().host()) ? 1 : 0;
       }
     }
-    return zones * PackedReplica.MAX_NODES + hosts;
+    return zones * PackedReplicaState.MAX_NODES + hosts;
   }
 
   static boolean holdsParent(DatanodeRow node, ExtentRow extent) {
@@ -194,7 +194,7 @@ public final class ReplicaPlacementPolicy {
   }
 
   public static ClusterException noSpaceError(
-      ClusterVolumeRow volume, ExtentProvisioning provisioning) {
+      ClusterVolumeRow volume, ExtentProvisioningType provisioning) {
     return new ClusterException(
         Code.NO_SPACE,
         switch (provisioning) {
@@ -281,11 +281,11 @@ public final class ReplicaPlacementPolicy {
         && (!requirement.pinned() || node.space.hasPinCapacity(1));
   }
 
-  private SpaceRequirement requirement(ExtentProvisioning provisioning, boolean mayUseReserve) {
+  private SpaceRequirement requirement(ExtentProvisioningType provisioning, boolean mayUseReserve) {
     var geometry = tables.geometry;
     return new SpaceRequirement(
-        provisioning == ExtentProvisioning.THIN ? geometry.blockBytes() : geometry.extentBytes(),
-        provisioning == ExtentProvisioning.PINNED,
+        provisioning == ExtentProvisioningType.THIN ? geometry.blockBytes() : geometry.extentBytes(),
+        provisioning == ExtentProvisioningType.PINNED,
         mayUseReserve);
   }
 

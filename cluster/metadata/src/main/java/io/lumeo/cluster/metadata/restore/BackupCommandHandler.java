@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.restore;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
-import io.lumeo.cluster.metadata.codec.MetadataSnapshotCodec;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.codec.MasterStateSnapshotCodec;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.io.ByteArrayInputStream;
@@ -14,10 +14,10 @@ import java.util.List;
 
 /// Applies the backup and restore commands.
 public final class BackupCommandHandler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
   private final BackupRestoreState backups;
 
-  public BackupCommandHandler(MetadataTables tables) {
+  public BackupCommandHandler(ClusterMetadataTables tables) {
     this.tables = tables;
     this.backups = tables.backups;
   }
@@ -25,14 +25,14 @@ public final class BackupCommandHandler {
   /// Applies a command.
   ///
   /// @throws ClusterException if the command is rejected
-  public void apply(MetadataCommand.BackupCommand command) throws ClusterException {
+  public void apply(ClusterMetadataCommand.BackupCommand command) throws ClusterException {
     switch (command) {
-      case MetadataCommand.FreezeExtents(var backup) -> freeze(backup);
-      case MetadataCommand.ThawExtents(var backup) -> thaw(backup);
-      case MetadataCommand.LoadState part -> load(part);
-      case MetadataCommand.AdmitDatanode(var node) -> backups.admitted.add(node);
-      case MetadataCommand.AdoptOrphans adoption -> new OrphanExtentHandler(tables).adopt(adoption);
-      case MetadataCommand.DiscardOrphans(var group) -> backups.discard(group);
+      case ClusterMetadataCommand.FreezeExtents(var backup) -> freeze(backup);
+      case ClusterMetadataCommand.ThawExtents(var backup) -> thaw(backup);
+      case ClusterMetadataCommand.LoadState part -> load(part);
+      case ClusterMetadataCommand.AdmitDatanode(var node) -> backups.admitted.add(node);
+      case ClusterMetadataCommand.AdoptOrphans adoption -> new OrphanExtentHandler(tables).adopt(adoption);
+      case ClusterMetadataCommand.DiscardOrphans(var group) -> backups.discard(group);
     }
   }
 
@@ -72,7 +72,7 @@ public final class BackupCommandHandler {
     }
   }
 
-  private void load(MetadataCommand.LoadState part) throws ClusterException {
+  private void load(ClusterMetadataCommand.LoadState part) throws ClusterException {
     if (!isStateEmpty() || (part.part() != 0 && part.part() != backups.loadedParts.size())) {
       throw new ClusterException(Code.STALE, "backup part received out of order");
     }
@@ -90,11 +90,11 @@ public final class BackupCommandHandler {
   }
 
   /// The checksums detect a mix of parts from two attempts.
-  private MetadataTables read(List<String> parts) throws ClusterException {
+  private ClusterMetadataTables read(List<String> parts) throws ClusterException {
     var image = new ByteArrayOutputStream();
     parts.forEach(part -> image.writeBytes(Base64.getDecoder().decode(part)));
     try {
-      return MetadataSnapshotCodec.read(
+      return MasterStateSnapshotCodec.read(
           tables.geometry, new ByteArrayInputStream(image.toByteArray()));
     } catch (IOException e) {
       throw ClusterException.of(e);

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.metadata.restore;
 
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class BackupRestoreState {
 
   /// The restored state, once its last part has arrived. Not persisted, because it takes over
   /// immediately.
-  public @Nullable MetadataTables replacement;
+  public @Nullable ClusterMetadataTables replacement;
 
   /// Null unless this state comes from a backup.
   public @Nullable Instant restoredAt;
@@ -34,7 +34,7 @@ public final class BackupRestoreState {
   /// The datanodes that took part in the restore or joined empty afterwards.
   public final TreeSet<String> admitted = new TreeSet<>();
 
-  public final List<RestoreReport.ChangedVolume> changedVolumes = new ArrayList<>();
+  public final List<MasterRestoreReport.ChangedVolume> changedVolumes = new ArrayList<>();
   public final List<String> missingFiles = new ArrayList<>();
   public final TreeMap<Long, OrphanExtent> orphans = new TreeMap<>();
 
@@ -48,7 +48,7 @@ public final class BackupRestoreState {
   /// the operator discards them, the segment is not written, compacted, erasure-coded or deleted.
   public boolean isHeld(FileSegmentRow segment) {
     return !changedVolumes.isEmpty()
-        && changedVolumes.contains(new RestoreReport.ChangedVolume(segment.volume(), 1, 0));
+        && changedVolumes.contains(new MasterRestoreReport.ChangedVolume(segment.volume(), 1, 0));
   }
 
   void discard(String id) {

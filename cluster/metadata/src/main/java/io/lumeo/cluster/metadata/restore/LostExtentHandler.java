@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.restore;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.rules.LeaseCommandHandler;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -16,9 +16,9 @@ import java.util.stream.IntStream;
 /// Finds extents that have no replica left, and lets a volume continue without them. The last lease
 /// holder cannot resume afterwards, because its unflushed writes are lost.
 public final class LostExtentHandler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public LostExtentHandler(MetadataTables tables) {
+  public LostExtentHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -26,7 +26,7 @@ public final class LostExtentHandler {
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist, `STALE` if it has changed or is not
   ///   recovering
-  public void markLost(MetadataCommand.MarkLost command) throws ClusterException {
+  public void markLost(ClusterMetadataCommand.MarkLost command) throws ClusterException {
     var extent = tables.extent(command.pid(), command.version());
     if (extent.phase != ExtentMetadata.Phase.RECOVERING) {
       throw new ClusterException(Code.STALE, extent + " is not being recovered");
@@ -38,7 +38,7 @@ public final class LostExtentHandler {
   ///
   /// @throws ClusterException `NOT_FOUND` if the volume does not exist, `INVALID` if it is a
   ///   snapshot or segment, `BUSY` if it is leased
-  public void salvage(MetadataCommand.Salvage command) throws ClusterException {
+  public void salvage(ClusterMetadataCommand.Salvage command) throws ClusterException {
     var row = tables.volume(command.volume());
     if (FileSegment.isHidden(row.uuid())) {
       throw new ClusterException(

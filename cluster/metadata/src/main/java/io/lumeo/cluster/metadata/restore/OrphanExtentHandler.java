@@ -1,18 +1,18 @@
 package io.lumeo.cluster.metadata.restore;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,24 +26,24 @@ public final class OrphanExtentHandler {
   private static final ClusterVolumeChange.Options THIN =
       new ClusterVolumeChange.Options(3, 1, false, null, false);
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public OrphanExtentHandler(MetadataTables tables) {
+  public OrphanExtentHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
-  public List<RestoreReport.OrphanGroup> list() {
+  public List<MasterRestoreReport.OrphanGroup> list() {
     var groups = tables.backups.orphanGroups();
     var byKey = new HashMap<Long, ClusterVolumeRow>();
     if (!groups.isEmpty()) {
       tables.volumes.values().forEach(row -> byKey.put(ReplicaLabel.key(row.uuid()), row));
     }
-    var list = new ArrayList<RestoreReport.OrphanGroup>();
+    var list = new ArrayList<MasterRestoreReport.OrphanGroup>();
     groups.forEach((id, group) -> {
       var label = group.getFirst().label();
       var row = byKey.get(label.volume());
       list.add(
-          new RestoreReport.OrphanGroup(
+          new MasterRestoreReport.OrphanGroup(
               id,
               kind(row, label),
               row == null ? null : row.volume.name(),
@@ -55,7 +55,7 @@ public final class OrphanExtentHandler {
     return list;
   }
 
-  void adopt(MetadataCommand.AdoptOrphans command) throws ClusterException {
+  void adopt(ClusterMetadataCommand.AdoptOrphans command) throws ClusterException {
     if (tables.volumes.containsKey(command.uuid())) {
       return;
     }
@@ -101,7 +101,7 @@ public final class OrphanExtentHandler {
           extent.provisionIndex = tables.nextCommandIndex();
           extent.assignTo(
               orphan.nodes().stream().map(tables.nodes::get).filter(Objects::nonNull).toList());
-          extent.setFlagsOnAll(PackedReplica.CURRENT, true);
+          extent.setFlagsOnAll(PackedReplicaState.CURRENT, true);
           extent.generation = orphan.generation();
           extent.phase = ExtentMetadata.Phase.RECOVERING;
           extent.writer = row;
@@ -139,7 +139,7 @@ public final class OrphanExtentHandler {
     }
   }
 
-  private ClusterVolumeChange creationChange(MetadataCommand.AdoptOrphans command, long sizeBytes)
+  private ClusterVolumeChange creationChange(ClusterMetadataCommand.AdoptOrphans command, long sizeBytes)
       throws ClusterException {
     var baseSnapshot = command.baseSnapshot();
     if (baseSnapshot == null) {
@@ -154,16 +154,16 @@ public final class OrphanExtentHandler {
             new ClusterVolumeChange.Grow(command.uuid(), Math.max(sizeBytes, baseBytes))));
   }
 
-  private static RestoreReport.OrphanCause kind(
+  private static MasterRestoreReport.OrphanCause kind(
       @Nullable ClusterVolumeRow row, ReplicaLabel label) {
     if (label.branch() == ReplicaLabel.FRAGMENT) {
-      return RestoreReport.OrphanCause.FRAGMENTS;
+      return MasterRestoreReport.OrphanCause.FRAGMENTS;
     }
     if (row == null) {
-      return RestoreReport.OrphanCause.NEW_VOLUME;
+      return MasterRestoreReport.OrphanCause.NEW_VOLUME;
     }
     return label.branch() > row.branch
-        ? RestoreReport.OrphanCause.ROLLED_BACK
-        : RestoreReport.OrphanCause.EARLIER_CONTENT;
+        ? MasterRestoreReport.OrphanCause.ROLLED_BACK
+        : MasterRestoreReport.OrphanCause.EARLIER_CONTENT;
   }
 }

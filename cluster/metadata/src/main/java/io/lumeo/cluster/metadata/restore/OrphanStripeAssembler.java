@@ -2,23 +2,23 @@ package io.lumeo.cluster.metadata.restore;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.Arrays;
 import java.util.List;
 
 /// Reassembles a stripe from orphan fragments after a restore.
 public final class OrphanStripeAssembler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public OrphanStripeAssembler(MetadataTables tables) {
+  public OrphanStripeAssembler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -55,17 +55,17 @@ public final class OrphanStripeAssembler {
 
   private ExtentRow fragment(ClusterVolumeRow row, long pid) {
     var orphan = tables.backups.orphans.remove(pid);
-    var extent = new ExtentRow(pid, 0, row.lineage, ExtentProvisioning.THIN);
+    var extent = new ExtentRow(pid, 0, row.lineage, ExtentProvisioningType.THIN);
     tables.extents.add(extent);
     tables.accounting.account(extent, 1);
     tables.updateVersioned(
         extent,
         () -> {
-          extent.adjustRefCount(ExtentProvisioning.THIN, 1);
+          extent.adjustRefCount(ExtentProvisioningType.THIN, 1);
           extent.generation = orphan == null ? tables.nextCommandIndex() : orphan.generation();
           if (orphan != null) {
             extent.assignTo(List.of(requireNonNull(tables.nodes.get(orphan.nodes().getFirst()))));
-            extent.setFlagsOnAll(PackedReplica.CURRENT, true);
+            extent.setFlagsOnAll(PackedReplicaState.CURRENT, true);
           }
         });
     return extent;

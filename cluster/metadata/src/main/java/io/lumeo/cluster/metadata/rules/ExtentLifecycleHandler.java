@@ -1,14 +1,14 @@
 package io.lumeo.cluster.metadata.rules;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.ExtentProvisioning;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.problem.RemedyAction;
@@ -18,13 +18,13 @@ import java.util.List;
 /// Applies the commands that open, copy on write, close and recover extents. Methods return the
 /// affected pids.
 final class ExtentLifecycleHandler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  ExtentLifecycleHandler(MetadataTables tables) {
+  ExtentLifecycleHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
-  long beginOpen(MetadataCommand.BeginOpen command) throws ClusterException {
+  long beginOpen(ClusterMetadataCommand.BeginOpen command) throws ClusterException {
     var row = requireLease(command.volume(), command.epoch(), command.slot());
     var inSlot = row.slots[command.slot()];
     if (row.cow.get(command.slot())) {
@@ -51,7 +51,7 @@ final class ExtentLifecycleHandler {
     return inSlot.pid;
   }
 
-  long commitOpen(MetadataCommand.CommitOpen command) throws ClusterException {
+  long commitOpen(ClusterMetadataCommand.CommitOpen command) throws ClusterException {
     int slot = command.slot();
     var row = requireLease(command.volume(), command.epoch(), slot);
     var inSlot = row.slots[slot];
@@ -82,7 +82,7 @@ final class ExtentLifecycleHandler {
     return extent.pid;
   }
 
-  List<Long> close(MetadataCommand.CloseExtents command) throws ClusterException {
+  List<Long> close(ClusterMetadataCommand.CloseExtents command) throws ClusterException {
     var row = new LeaseCommandHandler(tables).requireLease(command.volume(), command.epoch());
     if (command.pids().size() != command.generations().size()) {
       throw new ClusterException(Code.INVALID, "a generation is required for each extent to close");
@@ -102,7 +102,7 @@ final class ExtentLifecycleHandler {
     return closed;
   }
 
-  List<Long> beginRecovery(MetadataCommand.BeginRecovery command) {
+  List<Long> beginRecovery(ClusterMetadataCommand.BeginRecovery command) {
     var begun = new ArrayList<Long>();
     for (long pid : command.pids()) {
       var extent = tables.extents.get(pid);
@@ -114,7 +114,7 @@ final class ExtentLifecycleHandler {
     return begun;
   }
 
-  List<Long> commitRecovery(MetadataCommand.CommitRecovery command) {
+  List<Long> commitRecovery(ClusterMetadataCommand.CommitRecovery command) {
     var closed = new ArrayList<Long>();
     for (var recovered : command.extents()) {
       var extent = tables.extents.get(recovered.pid());
@@ -158,8 +158,8 @@ final class ExtentLifecycleHandler {
     }
     var provisioning = row.volume.requiredProvisioning();
     boolean debt =
-        provisioning != ExtentProvisioning.THIN && !placement.canReserve(nodes, provisioning);
-    var child = tables.allocate(row.lineage, parent, debt ? ExtentProvisioning.THIN : provisioning);
+        provisioning != ExtentProvisioningType.THIN && !placement.canReserve(nodes, provisioning);
+    var child = tables.allocate(row.lineage, parent, debt ? ExtentProvisioningType.THIN : provisioning);
     tables.update(
         child,
         () -> {
@@ -194,10 +194,10 @@ final class ExtentLifecycleHandler {
 
   private void commit(ExtentRow extent, List<String> current, ExtentMetadata.Phase phase) {
     if (extent.generation == 0) {
-      extent.setFlagsOnAll(PackedReplica.UNREPORTED, extent.isThin());
+      extent.setFlagsOnAll(PackedReplicaState.UNREPORTED, extent.isThin());
     }
     for (var node : tables.located(extent)) {
-      extent.setFlags(node, PackedReplica.CURRENT, current.contains(node.id()));
+      extent.setFlags(node, PackedReplicaState.CURRENT, current.contains(node.id()));
     }
     extent.generation = extent.pendingGeneration;
     extent.pendingGeneration = 0;

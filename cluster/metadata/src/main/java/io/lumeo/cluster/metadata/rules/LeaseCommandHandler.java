@@ -2,10 +2,10 @@ package io.lumeo.cluster.metadata.rules;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.VolumeLease;
@@ -13,13 +13,13 @@ import io.lumeo.cluster.protocol.VolumeLease;
 /// Applies the lease commands. A volume has at most one lease, which is granted only when all its
 /// extents are closed or lost.
 public final class LeaseCommandHandler {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public LeaseCommandHandler(MetadataTables tables) {
+  public LeaseCommandHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
-  void grant(MetadataCommand.GrantLease command) throws ClusterException {
+  void grant(ClusterMetadataCommand.GrantLease command) throws ClusterException {
     var row = tables.volume(command.volume());
     if (row.volume.trashed()) {
       throw new ClusterException(Code.NOT_FOUND, row + " is in the trash; restore it to use it");
@@ -50,14 +50,14 @@ public final class LeaseCommandHandler {
   /// Ends a lease and marks its open extents for recovery.
   ///
   /// @throws ClusterException `LEASE_LOST` if the lease has already ended
-  public void end(MetadataCommand.EndLease command) throws ClusterException {
+  public void end(ClusterMetadataCommand.EndLease command) throws ClusterException {
     var row = requireLease(command.volume(), command.epoch());
     tables.leases.remove(row.uuid());
     tables.rows(row.active).forEach(this::abortOpen);
   }
 
   /// Aborts the opening of an extent and returns its pid.
-  long abortOpen(MetadataCommand.AbortOpen command) throws ClusterException {
+  long abortOpen(ClusterMetadataCommand.AbortOpen command) throws ClusterException {
     var extent = tables.extent(command.pid(), command.version());
     abortOpen(extent);
     return extent.pid;

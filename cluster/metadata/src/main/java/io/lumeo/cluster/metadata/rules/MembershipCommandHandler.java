@@ -1,12 +1,12 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaCommandHandler;
 import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -19,16 +19,16 @@ public final class MembershipCommandHandler {
   /// The redeemer id that marks a revoked token.
   private static final String REVOKED = "";
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public MembershipCommandHandler(MetadataTables tables) {
+  public MembershipCommandHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
   /// Registers a datanode or applies its report.
   ///
   /// @throws ClusterException `REFUSED` if a new datanode would exceed the limit
-  public void report(MetadataCommand.ReportDatanode command) throws ClusterException {
+  public void report(ClusterMetadataCommand.ReportDatanode command) throws ClusterException {
     var status = command.status();
     var known = tables.nodes.get(status.node());
     var node = known == null ? register(status) : known;
@@ -49,7 +49,7 @@ public final class MembershipCommandHandler {
     clearDuplicateAddresses(node);
     for (var extent : tables.rows(node.unreported)) {
       if (extent.version <= command.seenCommandIndex()) {
-        tables.update(extent, () -> extent.setFlags(node, PackedReplica.UNREPORTED, false));
+        tables.update(extent, () -> extent.setFlags(node, PackedReplicaState.UNREPORTED, false));
       }
     }
     var tier = node.space.tier();
@@ -59,14 +59,14 @@ public final class MembershipCommandHandler {
   /// Marks a datanode as up or down.
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist
-  public void setLiveness(MetadataCommand.SetLiveness command) throws ClusterException {
+  public void setLiveness(ClusterMetadataCommand.SetLiveness command) throws ClusterException {
     var node = tables.node(command.node());
     if (node.up != command.up()) {
       tables.update(node, () -> node.up = command.up());
     }
   }
 
-  void setMode(MetadataCommand.SetMode command) throws ClusterException {
+  void setMode(ClusterMetadataCommand.SetMode command) throws ClusterException {
     var node = tables.node(command.node());
     if (node.mode != command.mode()) {
       tables.update(node, () -> node.mode = command.mode());
@@ -77,7 +77,7 @@ public final class MembershipCommandHandler {
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist, `REFUSED` if it holds the only
   ///   replica of an extent, `BUSY` if it holds a current replica of an active extent
-  public void remove(MetadataCommand.RemoveNode command) throws ClusterException {
+  public void remove(ClusterMetadataCommand.RemoveNode command) throws ClusterException {
     var node = tables.node(command.node());
     var replicaHandler = new ReplicaCommandHandler(tables);
     var extents = tables.rows(node.located);
@@ -100,18 +100,18 @@ public final class MembershipCommandHandler {
   }
 
   /// A retry does not reset a redeemed token.
-  void addToken(MetadataCommand.AddToken command) {
+  void addToken(ClusterMetadataCommand.AddToken command) {
     tables.tokens.putIfAbsent(
         command.secretHash(),
-        new MetadataTables.JoinTokenRow(command.role(), command.expires(), null));
+        new ClusterMetadataTables.JoinTokenRow(command.role(), command.expires(), null));
   }
 
-  void redeemToken(MetadataCommand.RedeemToken command) throws ClusterException {
+  void redeemToken(ClusterMetadataCommand.RedeemToken command) throws ClusterException {
     var token = validateToken(command);
     tables.tokens.values().removeIf(other -> !command.at().isBefore(other.expires()));
     tables.tokens.put(
         command.secretHash(),
-        new MetadataTables.JoinTokenRow(token.role(), token.expires(), redeemerId(command)));
+        new ClusterMetadataTables.JoinTokenRow(token.role(), token.expires(), redeemerId(command)));
     tables.enrolled.putIfAbsent(command.node(), 0);
   }
 
@@ -119,7 +119,7 @@ public final class MembershipCommandHandler {
   ///
   /// @throws ClusterException `DENIED` if it is unknown, expired, revoked, already used or for
   ///   another role
-  public MetadataTables.JoinTokenRow validateToken(MetadataCommand.RedeemToken command)
+  public ClusterMetadataTables.JoinTokenRow validateToken(ClusterMetadataCommand.RedeemToken command)
       throws ClusterException {
     var token = tables.tokens.get(command.secretHash());
     if (token == null || !command.at().isBefore(token.expires())) {
@@ -137,7 +137,7 @@ public final class MembershipCommandHandler {
     return token;
   }
 
-  void revoke(MetadataCommand.RevokePeer command) {
+  void revoke(ClusterMetadataCommand.RevokePeer command) {
     var peer = command.peer();
     boolean canCreateTokens =
         peer.role() == PeerIdentity.Role.ADMIN || peer.role() == PeerIdentity.Role.MASTER;
@@ -148,21 +148,21 @@ public final class MembershipCommandHandler {
               ? canCreateTokens
               : token.role() == peer.role() && token.redeemedBy().startsWith(peer.id() + "/");
       return mayHoldIt
-          ? new MetadataTables.JoinTokenRow(token.role(), token.expires(), REVOKED)
+          ? new ClusterMetadataTables.JoinTokenRow(token.role(), token.expires(), REVOKED)
           : token;
     });
   }
 
-  private static String redeemerId(MetadataCommand.RedeemToken command) {
+  private static String redeemerId(ClusterMetadataCommand.RedeemToken command) {
     return command.node().id() + "/" + command.keyHash();
   }
 
   private DatanodeRow register(DatanodeStatus status) throws ClusterException {
     int index = tables.accounting.freeIndex();
-    if (index >= PackedReplica.MAX_NODES) {
+    if (index >= PackedReplicaState.MAX_NODES) {
       throw new ClusterException(
           Code.REFUSED,
-          "a cluster can have at most " + PackedReplica.MAX_NODES + " datanodes; remove one first");
+          "a cluster can have at most " + PackedReplicaState.MAX_NODES + " datanodes; remove one first");
     }
     var node = new DatanodeRow(index, tables.geometry, status);
     tables.add(node);
@@ -190,24 +190,24 @@ public final class MembershipCommandHandler {
     }
   }
 
-  private void applyUsage(MetadataCommand.ReplicaUsage usage, ExtentRow extent, int at) {
+  private void applyUsage(ClusterMetadataCommand.ReplicaUsage usage, ExtentRow extent, int at) {
     int held = Math.clamp(usage.heldBlocks(), 0, tables.geometry.extentBlocks());
     int mapped = Math.clamp(usage.mappedBlocks(), held, tables.geometry.extentBlocks());
     long replica =
-        PackedReplica.withBlockCounts(
+        PackedReplicaState.withBlockCounts(
             extent.replicas[at], held, Math.clamp(usage.sharedBlocks(), 0, held), mapped);
-    replica = PackedReplica.withFlags(replica, PackedReplica.REPORTED_THIN, usage.thin());
+    replica = PackedReplicaState.withFlags(replica, PackedReplicaState.REPORTED_THIN, usage.thin());
     boolean confirmed =
         extent.provisionIndex == 0
             || (usage.provisionIndex() >= extent.provisionIndex && usage.thin() == extent.isThin());
     if (confirmed) {
       replica =
-          PackedReplica.withFlags(
-              replica, PackedReplica.PROVISION_PENDING | PackedReplica.RELEASING, false);
+          PackedReplicaState.withFlags(
+              replica, PackedReplicaState.PROVISION_PENDING | PackedReplicaState.RELEASING, false);
     } else {
       replica |=
-          PackedReplica.PROVISION_PENDING
-              | (extent.isThin() && !usage.thin() ? PackedReplica.RELEASING : 0);
+          PackedReplicaState.PROVISION_PENDING
+              | (extent.isThin() && !usage.thin() ? PackedReplicaState.RELEASING : 0);
     }
     extent.replicas[at] = replica;
   }

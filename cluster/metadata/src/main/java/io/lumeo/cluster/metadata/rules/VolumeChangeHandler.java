@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -37,13 +37,13 @@ public final class VolumeChangeHandler {
   /// Limits the extents that one command creates: 64 TiB with standard extents.
   private static final int MAX_SLOTS = 1 << 18;
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
   private final VolumeTransaction transaction;
   private final Instant at;
   private final ValidationMode validationMode;
 
   public VolumeChangeHandler(
-      MetadataTables tables,
+      ClusterMetadataTables tables,
       VolumeTransaction transaction,
       Instant at,
       ValidationMode validationMode) {
@@ -56,7 +56,7 @@ public final class VolumeChangeHandler {
   /// Applies a change atomically.
   ///
   /// @throws ClusterException if the change is rejected; the state is then unchanged
-  public static void commit(MetadataTables tables, ClusterVolumeChange change, Instant at)
+  public static void commit(ClusterMetadataTables tables, ClusterVolumeChange change, Instant at)
       throws ClusterException {
     var transaction = new VolumeTransaction(tables);
     try {
@@ -94,7 +94,7 @@ public final class VolumeChangeHandler {
   }
 
   /// Returns the volumes whose content a change reads.
-  public static SortedSet<String> sources(MetadataTables tables, ClusterVolumeChange change) {
+  public static SortedSet<String> sources(ClusterMetadataTables tables, ClusterVolumeChange change) {
     var found = new TreeSet<String>();
     switch (change) {
       case ClusterVolumeChange.Snapshot c ->
@@ -324,7 +324,7 @@ public final class VolumeChangeHandler {
     var committed = nodes.stream().mapToLong(node -> node.space.committedBytes()).toArray();
     var pinned = nodes.stream().mapToInt(node -> node.space.pinnedExtents()).toArray();
     step.run();
-    if (row.volume.requiredProvisioning() == ExtentProvisioning.THIN) {
+    if (row.volume.requiredProvisioning() == ExtentProvisioningType.THIN) {
       return;
     }
     var placement = new ReplicaPlacementPolicy(tables);
@@ -340,10 +340,10 @@ public final class VolumeChangeHandler {
     for (int index = 0; index < nodes.size(); index++) {
       var space = nodes.get(index).space;
       if (space.pinnedExtents() > pinned[index] && !space.hasPinCapacity(0)) {
-        throw ReplicaPlacementPolicy.noSpaceError(row, ExtentProvisioning.PINNED);
+        throw ReplicaPlacementPolicy.noSpaceError(row, ExtentProvisioningType.PINNED);
       }
       if (space.committedBytes() > committed[index] && !space.hasCapacity(0, false)) {
-        throw ReplicaPlacementPolicy.noSpaceError(row, ExtentProvisioning.THICK);
+        throw ReplicaPlacementPolicy.noSpaceError(row, ExtentProvisioningType.THICK);
       }
     }
   }

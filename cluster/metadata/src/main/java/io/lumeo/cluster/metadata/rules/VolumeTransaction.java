@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.rules;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import java.util.Map;
 /// A transaction of volume operations with an undo log. It makes batches atomic, and lets a preview
 /// run the same code as the real change.
 public final class VolumeTransaction {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
   private final Deque<Runnable> undoLog = new ArrayDeque<>();
 
   /// The volumes whose extent tables were cleared.
@@ -30,7 +30,7 @@ public final class VolumeTransaction {
   /// For each writable volume, the slots that were not shared before.
   private final Map<ClusterVolumeRow, BitSet> newlyShared = new LinkedHashMap<>();
 
-  public VolumeTransaction(MetadataTables tables) {
+  public VolumeTransaction(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -191,12 +191,12 @@ public final class VolumeTransaction {
     tables.add(row);
   }
 
-  private void adjustReferences(ExtentRow[] extents, ExtentProvisioning provisioning, int sign) {
+  private void adjustReferences(ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
     applyReferenceDelta(extents, provisioning, sign);
     undoLog.push(() -> applyReferenceDelta(extents, provisioning, -sign));
   }
 
-  private void applyReferenceDelta(ExtentRow[] extents, ExtentProvisioning provisioning, int sign) {
+  private void applyReferenceDelta(ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
     for (var extent : extents) {
       tables.update(extent, () -> extent.adjustRefCount(provisioning, sign));
     }

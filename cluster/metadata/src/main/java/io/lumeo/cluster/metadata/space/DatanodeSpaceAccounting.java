@@ -1,9 +1,9 @@
 package io.lumeo.cluster.metadata.space;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -72,33 +72,33 @@ public final class DatanodeSpaceAccounting {
   /// Adds a replica to the totals, or removes it if `sign` is negative.
   void account(ExtentRow extent, long replica, int sign) {
     var admitted = extent.admittedProvisioning();
-    long held = PackedReplica.heldBlocks(replica);
+    long held = PackedReplicaState.heldBlocks(replica);
     boolean inFull = true;
     if (!extent.isThin()) {
       thick += sign;
-    } else if (PackedReplica.hasFlag(replica, PackedReplica.UNREPORTED)
+    } else if (PackedReplicaState.hasFlag(replica, PackedReplicaState.UNREPORTED)
         || (extent.generation == 0 && extent.pendingGeneration > 0)) {
       unreported += sign;
       estimatedBlocks +=
-          admitted == ExtentProvisioning.THIN ? sign * (geometry.extentBlocks() - held) : 0;
-    } else if (PackedReplica.hasFlag(replica, PackedReplica.RELEASING)) {
+          admitted == ExtentProvisioningType.THIN ? sign * (geometry.extentBlocks() - held) : 0;
+    } else if (PackedReplicaState.hasFlag(replica, PackedReplicaState.RELEASING)) {
       releasing += sign;
     } else {
       inFull = false;
       thinBlocks += sign * held;
       promisedBlocks +=
-          admitted == ExtentProvisioning.THIN ? 0 : sign * (geometry.extentBlocks() - held);
+          admitted == ExtentProvisioningType.THIN ? 0 : sign * (geometry.extentBlocks() - held);
     }
     doubleCountedBlocks +=
-        inFull && PackedReplica.hasFlag(replica, PackedReplica.REPORTED_THIN) ? sign * held : 0;
-    if (!extent.isThin() || PackedReplica.hasFlag(replica, PackedReplica.RELEASING)) {
+        inFull && PackedReplicaState.hasFlag(replica, PackedReplicaState.REPORTED_THIN) ? sign * held : 0;
+    if (!extent.isThin() || PackedReplicaState.hasFlag(replica, PackedReplicaState.RELEASING)) {
       reservedBlocks += (long) sign * geometry.extentBlocks();
-    } else if (admitted != ExtentProvisioning.THIN) {
+    } else if (admitted != ExtentProvisioningType.THIN) {
       reservedBlocks += sign * (geometry.extentBlocks() - held);
     }
-    boolean isPinned = extent.provisioning == ExtentProvisioning.PINNED;
+    boolean isPinned = extent.provisioning == ExtentProvisioningType.PINNED;
     pinned += isPinned ? sign : 0;
-    pinnedOrPlanned += isPinned || admitted == ExtentProvisioning.PINNED ? sign : 0;
+    pinnedOrPlanned += isPinned || admitted == ExtentProvisioningType.PINNED ? sign : 0;
   }
 
   public long validBytes() {
@@ -174,7 +174,7 @@ public final class DatanodeSpaceAccounting {
         reserveBytes());
   }
 
-  /// Dumps the totals for [io.lumeo.cluster.metadata.tables.MetadataInvariantChecker].
+  /// Dumps the totals for [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(thick, unreported, releasing, pinned, pinnedOrPlanned)

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.space;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.stripes.StripeHealthIndex;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentIdSet;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,14 +62,14 @@ public final class ExtentAccounting {
 
   public DatanodeRow nodeOf(long replica) {
     return Objects.requireNonNull(
-        nodes.get(PackedReplica.nodeIndex(replica)), "replica refers to an unknown datanode");
+        nodes.get(PackedReplicaState.nodeIndex(replica)), "replica refers to an unknown datanode");
   }
 
   /// Counts the current replicas whose datanodes are up.
   public int upReplicas(ExtentRow extent) {
     int count = 0;
     for (long replica : extent.replicas) {
-      count += PackedReplica.hasFlag(replica, PackedReplica.CURRENT) && nodeOf(replica).up ? 1 : 0;
+      count += PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT) && nodeOf(replica).up ? 1 : 0;
     }
     return count;
   }
@@ -80,7 +80,7 @@ public final class ExtentAccounting {
     int count = 0;
     for (long replica : extent.replicas) {
       boolean complete =
-          extent.generation == 0 || PackedReplica.hasFlag(replica, PackedReplica.CURRENT);
+          extent.generation == 0 || PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT);
       count += complete && nodeOf(replica).keepsReplicas() ? 1 : 0;
     }
     return count;
@@ -95,7 +95,7 @@ public final class ExtentAccounting {
     if (extent.generation > 0 || extent.pendingGeneration > 0) {
       return false;
     }
-    boolean thin = extent.requiredProvisioning() == ExtentProvisioning.THIN;
+    boolean thin = extent.requiredProvisioning() == ExtentProvisioningType.THIN;
     return healthyReplicas(extent) < (thin ? extent.replicas.length : extent.lineage.replicas);
   }
 
@@ -111,7 +111,7 @@ public final class ExtentAccounting {
     projectedBytes += garbage ? 0 : sign * costBytes(extent, extent.admittedProvisioning());
     if (garbage
         || extent.admittedProvisioning() != extent.provisioning
-        || (extent.debt && extent.requiredProvisioning() == ExtentProvisioning.THIN)) {
+        || (extent.debt && extent.requiredProvisioning() == ExtentProvisioningType.THIN)) {
       pendingScan.update(extent.pid, sign);
     }
   }
@@ -125,7 +125,7 @@ public final class ExtentAccounting {
     if (extent.refCount == 0) {
       return;
     }
-    if ((extent.debt && extent.requiredProvisioning() != ExtentProvisioning.THIN)
+    if ((extent.debt && extent.requiredProvisioning() != ExtentProvisioningType.THIN)
         || needsPlacement(extent)) {
       waitingForSpace.update(extent.pid, sign);
     }
@@ -142,13 +142,13 @@ public final class ExtentAccounting {
     for (long replica : extent.replicas) {
       var node = nodeOf(replica);
       node.soleReplicas +=
-          PackedReplica.hasFlag(replica, PackedReplica.CURRENT) && up == (node.up ? 1 : 0)
+          PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT) && up == (node.up ? 1 : 0)
               ? sign
               : 0;
     }
   }
 
-  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.MetadataInvariantChecker].
+  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(
@@ -169,11 +169,11 @@ public final class ExtentAccounting {
     var node = nodeOf(replica);
     node.space.account(extent, replica, sign);
     node.located.update(extent.pid, sign);
-    if (PackedReplica.hasFlag(replica, PackedReplica.UNREPORTED)) {
+    if (PackedReplicaState.hasFlag(replica, PackedReplicaState.UNREPORTED)) {
       node.unreported.update(extent.pid, sign);
     }
-    if (PackedReplica.hasFlag(replica, PackedReplica.CURRENT)
-        && PackedReplica.hasFlag(replica, PackedReplica.PROVISION_PENDING)
+    if (PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT)
+        && PackedReplicaState.hasFlag(replica, PackedReplicaState.PROVISION_PENDING)
         && extent.refCount > 0) {
       node.provisionPending.update(extent.pid, sign);
     }
@@ -190,8 +190,8 @@ public final class ExtentAccounting {
     }
   }
 
-  private long costBytes(ExtentRow extent, ExtentProvisioning provisioning) {
-    return provisioning == ExtentProvisioning.THIN
+  private long costBytes(ExtentRow extent, ExtentProvisioningType provisioning) {
+    return provisioning == ExtentProvisioningType.THIN
         ? extent.heldBlocks() * geometry.blockBytes()
         : extent.replicas.length * geometry.extentBytes();
   }

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.metadata.space;
 
-import io.lumeo.cluster.metadata.ExtentProvisioning;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// Estimates the effect of a change on space usage by applying it, reading the totals, and rolling
 /// it back.
 public final class SpaceImpactEstimator {
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public SpaceImpactEstimator(MetadataTables tables) {
+  public SpaceImpactEstimator(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -52,7 +52,7 @@ public final class SpaceImpactEstimator {
     }
     var tags = new TreeSet<String>();
     return new VolumeSpaceBreakdown(
-        new MetadataRowMapper(tables).info(row),
+        new ClusterMetadataRowMapper(tables).info(row),
         parts(row),
         effect(
             new ClusterVolumeChange.Snapshot(
@@ -97,7 +97,7 @@ public final class SpaceImpactEstimator {
   }
 
   private long allocatedBytes() {
-    return new MetadataRowMapper(tables).space(tables.nodes.values()).allocatedBytes();
+    return new ClusterMetadataRowMapper(tables).space(tables.nodes.values()).allocatedBytes();
   }
 
   /// Returns the space of deleted extents that stays in use and is charged to a thin successor. If
@@ -108,7 +108,7 @@ public final class SpaceImpactEstimator {
       var extent = entry.getKey();
       if (extent.refCount == 0) {
         for (long replica : extent.replicas) {
-          int shared = PackedReplica.sharedBlocks(replica);
+          int shared = PackedReplicaState.sharedBlocks(replica);
           if (shared > 0
               && hasThinSuccessor(extent, entry.getValue(), tables.accounting.nodeOf(replica))) {
             blocks += shared;
@@ -128,7 +128,7 @@ public final class SpaceImpactEstimator {
         .anyMatch(other ->
             other.pid > extent.pid
                 && other.replicaIndex(node) >= 0
-                && other.admittedProvisioning() == ExtentProvisioning.THIN);
+                && other.admittedProvisioning() == ExtentProvisioningType.THIN);
   }
 
   private long firstWriteBytes(Map<ClusterVolumeRow, BitSet> newlyShared) {
@@ -136,7 +136,7 @@ public final class SpaceImpactEstimator {
     for (var entry : newlyShared.entrySet()) {
       var row = entry.getKey();
       if (!row.volume.snapshot()) {
-        boolean thin = row.volume.requiredProvisioning() == ExtentProvisioning.THIN;
+        boolean thin = row.volume.requiredProvisioning() == ExtentProvisioningType.THIN;
         long stepBytes = thin ? tables.geometry.blockBytes() : tables.geometry.extentBytes();
         bytes += stepBytes * row.lineage.replicas * entry.getValue().cardinality();
       }
@@ -169,7 +169,7 @@ public final class SpaceImpactEstimator {
 
   /// The masters do not know which disk of a datanode holds a replica, so they count all of them.
   private List<VolumeSpaceBreakdown.DiskLossImpact> diskLosses(ClusterVolumeRow row) {
-    long validBytes = new MetadataRowMapper(tables).space(tables.nodes.values()).validBytes();
+    long validBytes = new ClusterMetadataRowMapper(tables).space(tables.nodes.values()).validBytes();
     var losses = new ArrayList<VolumeSpaceBreakdown.DiskLossImpact>();
     for (var node : tables.nodes.values()) {
       var here = Arrays.stream(row.slots).filter(extent -> extent.replicaIndex(node) >= 0).toList();

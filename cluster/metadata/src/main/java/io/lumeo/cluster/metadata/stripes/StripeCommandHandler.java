@@ -1,12 +1,12 @@
 package io.lumeo.cluster.metadata.stripes;
 
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -22,9 +22,9 @@ public final class StripeCommandHandler {
   private static final ClusterVolumeChange.Options FRAGMENT_OPTIONS =
       new ClusterVolumeChange.Options(1, 1, false, null, false);
 
-  private final MetadataTables tables;
+  private final ClusterMetadataTables tables;
 
-  public StripeCommandHandler(MetadataTables tables) {
+  public StripeCommandHandler(ClusterMetadataTables tables) {
     this.tables = tables;
   }
 
@@ -46,11 +46,11 @@ public final class StripeCommandHandler {
   /// replica, so repair computes them.
   ///
   /// @throws ClusterException under the same conditions as [#plan]
-  public void begin(MetadataCommand.BeginErasureCoding command) throws ClusterException {
+  public void begin(ClusterMetadataCommand.BeginErasureCoding command) throws ClusterException {
     var nodes = plan(command);
     var source = tables.volume(command.volume()).volume;
     var lineage = VolumeLineage.ofStripe(tables.lastPid + 1, command.data(), command.blocks());
-    var uuid = StripeRow.UNFINISHED_PREFIX + source.uuid();
+    var uuid = StripeTableEntry.UNFINISHED_PREFIX + source.uuid();
     var transaction = new VolumeTransaction(tables);
     var row = transaction.add(stripeVolume(source, uuid, uuid, nodes.size()), lineage);
     transaction.extend(row);
@@ -73,7 +73,7 @@ public final class StripeCommandHandler {
   ///
   /// @throws ClusterException if the scheme or volume is invalid, no replica is up, the extent
   ///   limit is reached, or too few machines have free space
-  public List<DatanodeRow> plan(MetadataCommand.BeginErasureCoding command)
+  public List<DatanodeRow> plan(ClusterMetadataCommand.BeginErasureCoding command)
       throws ClusterException {
     validateScheme(command.data(), command.parity());
     var row = tables.volume(command.volume());
@@ -81,7 +81,7 @@ public final class StripeCommandHandler {
         || row.slots.length != 1
         || command.blocks() < 1
         || command.blocks() > tables.geometry.extentBlocks()
-        || tables.find(StripeRow.UNFINISHED_PREFIX + row.uuid()) != null) {
+        || tables.find(StripeTableEntry.UNFINISHED_PREFIX + row.uuid()) != null) {
       throw new ClusterException(
           Code.STALE, row + " is not a sealed extent of that length, or is already erasure-coded");
     }
@@ -101,9 +101,9 @@ public final class StripeCommandHandler {
   ///
   /// @throws ClusterException `NOT_FOUND` if the volume or stripe does not exist, `STALE` if a
   ///   fragment has changed or is down
-  public void finish(MetadataCommand.FinishErasureCoding command) throws ClusterException {
+  public void finish(ClusterMetadataCommand.FinishErasureCoding command) throws ClusterException {
     var original = tables.volume(command.volume());
-    var row = tables.volume(StripeRow.UNFINISHED_PREFIX + command.volume());
+    var row = tables.volume(StripeTableEntry.UNFINISHED_PREFIX + command.volume());
     var stripe = Objects.requireNonNull(row.lineage.stripe);
     if (version(stripe) != command.version()
         || tables.accounting.stripes.upFragments(stripe) < row.slots.length) {
@@ -122,8 +122,8 @@ public final class StripeCommandHandler {
   /// Deletes an unfinished stripe.
   ///
   /// @throws ClusterException `NOT_FOUND` if it does not exist
-  public void abort(MetadataCommand.AbortErasureCoding command) throws ClusterException {
-    var row = tables.volume(StripeRow.UNFINISHED_PREFIX + command.volume());
+  public void abort(ClusterMetadataCommand.AbortErasureCoding command) throws ClusterException {
+    var row = tables.volume(StripeTableEntry.UNFINISHED_PREFIX + command.volume());
     var transaction = new VolumeTransaction(tables);
     transaction.remove(row);
     transaction.commit();
@@ -146,13 +146,13 @@ public final class StripeCommandHandler {
   }
 
   /// Returns the index of the last command that changed a fragment's placement.
-  public static long version(StripeRow stripe) {
+  public static long version(StripeTableEntry stripe) {
     return stripe.fragments().stream().mapToLong(fragment -> fragment.version).max().orElseThrow();
   }
 
   /// Places each fragment on a different machine, preferring the zone with the fewest fragments and
   /// then the least utilized datanode.
-  private List<DatanodeRow> place(MetadataCommand.BeginErasureCoding command)
+  private List<DatanodeRow> place(ClusterMetadataCommand.BeginErasureCoding command)
       throws ClusterException {
     int count = command.data() + command.parity();
     var candidates = inService();

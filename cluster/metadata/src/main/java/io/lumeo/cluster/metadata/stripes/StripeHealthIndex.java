@@ -2,7 +2,7 @@ package io.lumeo.cluster.metadata.stripes;
 
 import io.lumeo.cluster.metadata.space.ExtentAccounting;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.PackedReplica;
+import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,30 +28,30 @@ public final class StripeHealthIndex {
       List<DatanodeRow> criticalNodes) {}
 
   private final ExtentAccounting accounting;
-  private final Set<StripeRow> dirty = new LinkedHashSet<>();
-  private final Map<StripeRow, StripeHealth> entries = new HashMap<>();
+  private final Set<StripeTableEntry> dirty = new LinkedHashSet<>();
+  private final Map<StripeTableEntry, StripeHealth> entries = new HashMap<>();
 
   // Keyed by lineage id.
-  private final TreeMap<Long, StripeRow> all = new TreeMap<>();
-  private final TreeMap<Long, StripeRow> unfinished = new TreeMap<>();
+  private final TreeMap<Long, StripeTableEntry> all = new TreeMap<>();
+  private final TreeMap<Long, StripeTableEntry> unfinished = new TreeMap<>();
 
   public StripeHealthIndex(ExtentAccounting accounting) {
     this.accounting = accounting;
   }
 
-  public Collection<StripeRow> all() {
+  public Collection<StripeTableEntry> all() {
     return all.values();
   }
 
-  public Collection<StripeRow> unfinished() {
+  public Collection<StripeTableEntry> unfinished() {
     return unfinished.values();
   }
 
-  int upFragments(StripeRow stripe) {
+  int upFragments(StripeTableEntry stripe) {
     return (int) stripe.fragments().stream().filter(it -> accounting.upReplicas(it) > 0).count();
   }
 
-  public void markDirty(StripeRow stripe) {
+  public void markDirty(StripeTableEntry stripe) {
     dirty.add(stripe);
   }
 
@@ -71,13 +71,13 @@ public final class StripeHealthIndex {
     dirty.clear();
   }
 
-  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.MetadataInvariantChecker].
+  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(all.keySet(), unfinished.keySet()).toString();
   }
 
-  private void add(StripeRow stripe) {
+  private void add(StripeTableEntry stripe) {
     var entry = assess(stripe);
     entries.put(stripe, entry);
     account(entry, 1);
@@ -89,7 +89,7 @@ public final class StripeHealthIndex {
 
   /// Exactly k fragments are as urgent as a last replica, and k + 1 as two. Nothing depends on an
   /// unfinished stripe, so it comes last.
-  private StripeHealth assess(StripeRow stripe) {
+  private StripeHealth assess(StripeTableEntry stripe) {
     var toRepair =
         stripe.fragments().stream()
             .filter(it -> it.replicas.length != 1 || accounting.healthyReplicas(it) != 1)
@@ -108,13 +108,13 @@ public final class StripeHealthIndex {
         up > stripe.data ? List.of() : soleHolders(stripe, up < stripe.data));
   }
 
-  private List<DatanodeRow> soleHolders(StripeRow stripe, boolean includeDown) {
+  private List<DatanodeRow> soleHolders(StripeTableEntry stripe, boolean includeDown) {
     var nodes = new ArrayList<DatanodeRow>();
     for (var fragment : stripe.fragments()) {
       int up = accounting.upReplicas(fragment);
       for (long replica : fragment.replicas) {
         var node = accounting.nodeOf(replica);
-        if (PackedReplica.hasFlag(replica, PackedReplica.CURRENT)
+        if (PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT)
             && (node.up ? up == 1 : includeDown && up == 0)) {
           nodes.add(node);
         }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata.stripes;
 
-import io.lumeo.cluster.metadata.tables.MetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.MetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +19,7 @@ public final class StripeUsageCalculator {
 
   private StripeUsageCalculator() {}
 
-  public static List<ErasureCodingStatus.SchemeUsage> calculate(MetadataTables tables) {
+  public static List<ErasureCodingStatus.SchemeUsage> calculate(ClusterMetadataTables tables) {
     var totalsByScheme =
         new TreeMap<SchemeKey, SchemeTotals>(
             Comparator.comparingInt(SchemeKey::data).thenComparingInt(SchemeKey::parity));
@@ -45,8 +45,8 @@ public final class StripeUsageCalculator {
   }
 
   private static ErasureCodingStatus.SchemeUsage toUsage(
-      MetadataTables tables, SchemeKey key, SchemeTotals totals) {
-    var space = new MetadataRowMapper(tables).space(tables.nodes.values());
+      ClusterMetadataTables tables, SchemeKey key, SchemeTotals totals) {
+    var space = new ClusterMetadataRowMapper(tables).space(tables.nodes.values());
     int fragments = key.data() + key.parity();
     long usableBytes =
         new StripeCommandHandler(tables).machineCount() < fragments

@@ -10,7 +10,7 @@ import java.util.List;
 /// The mutable state of a datanode, with extent indexes maintained by
 /// [io.lumeo.cluster.metadata.space.ExtentAccounting].
 public final class DatanodeRow {
-  /// Identifies the datanode in a [PackedReplica].
+  /// Identifies the datanode in a [PackedReplicaState].
   public final int index;
 
   public final DatanodeSpaceAccounting space;
@@ -59,7 +59,7 @@ public final class DatanodeRow {
     return new DatanodeMetadata(status(), up, mode, throttled, !unreported.isEmpty());
   }
 
-  /// Dumps the derived state for [MetadataInvariantChecker].
+  /// Dumps the derived state for [ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(id(), space, located, provisionPending, unreported, soleReplicas).toString();

@@ -1,16 +1,16 @@
 package io.lumeo.cluster.metadata.tables;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.ExtentProvisioning;
-import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.ExtentProvisioningType;
+import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The mutable state of an [ExtentMetadata]. Once added to [MetadataTables], it may be modified
-/// only through [MetadataTables#update].
+/// The mutable state of an [ExtentMetadata]. Once added to [ClusterMetadataTables], it may be modified
+/// only through [ClusterMetadataTables#update].
 public final class ExtentRow {
   public static final ExtentRow[] NONE = {};
   public static final long[] NO_REPLICAS = {};
@@ -23,13 +23,13 @@ public final class ExtentRow {
   public long pendingGeneration;
   public long version;
   public long provisionIndex;
-  public ExtentProvisioning provisioning;
+  public ExtentProvisioningType provisioning;
   public ExtentMetadata.Phase phase = ExtentMetadata.Phase.CLOSED;
 
   /// Whether the extent is thin because space could not be reserved during copy-on-write.
   public boolean debt;
 
-  /// The replicas, each encoded as a [PackedReplica].
+  /// The replicas, each encoded as a [PackedReplicaState].
   public long[] replicas = NO_REPLICAS;
 
   /// Null only while the extent is closed and has no pending generation.
@@ -45,7 +45,7 @@ public final class ExtentRow {
   private int thickRefCount;
   private int pinnedRefCount;
 
-  public ExtentRow(long pid, long origin, VolumeLineage lineage, ExtentProvisioning provisioning) {
+  public ExtentRow(long pid, long origin, VolumeLineage lineage, ExtentProvisioningType provisioning) {
     this.pid = pid;
     this.origin = origin;
     this.lineage = lineage;
@@ -53,11 +53,11 @@ public final class ExtentRow {
   }
 
   public boolean isThin() {
-    return provisioning == ExtentProvisioning.THIN;
+    return provisioning == ExtentProvisioningType.THIN;
   }
 
   /// Returns the stripe of this fragment; null if the extent is not a fragment or is unreferenced.
-  public @Nullable StripeRow stripe() {
+  public @Nullable StripeTableEntry stripe() {
     return refCount > 0 ? lineage.stripe : null;
   }
 
@@ -67,29 +67,29 @@ public final class ExtentRow {
   }
 
   /// Returns the strongest provisioning that a referencing volume requires.
-  public ExtentProvisioning requiredProvisioning() {
+  public ExtentProvisioningType requiredProvisioning() {
     if (pinnedRefCount > 0) {
-      return ExtentProvisioning.PINNED;
+      return ExtentProvisioningType.PINNED;
     }
-    return thickRefCount > 0 ? ExtentProvisioning.THICK : ExtentProvisioning.THIN;
+    return thickRefCount > 0 ? ExtentProvisioningType.THICK : ExtentProvisioningType.THIN;
   }
 
   /// Returns the provisioning that the extent will have after the next scan.
-  public ExtentProvisioning admittedProvisioning() {
-    return debt ? ExtentProvisioning.THIN : requiredProvisioning();
+  public ExtentProvisioningType admittedProvisioning() {
+    return debt ? ExtentProvisioningType.THIN : requiredProvisioning();
   }
 
   /// Adds a reference, or removes one if `sign` is negative.
-  public void adjustRefCount(ExtentProvisioning required, int sign) {
+  public void adjustRefCount(ExtentProvisioningType required, int sign) {
     refCount += sign;
-    thickRefCount += required == ExtentProvisioning.THICK ? sign : 0;
-    pinnedRefCount += required == ExtentProvisioning.PINNED ? sign : 0;
+    thickRefCount += required == ExtentProvisioningType.THICK ? sign : 0;
+    pinnedRefCount += required == ExtentProvisioningType.PINNED ? sign : 0;
   }
 
   /// Returns the index of a datanode's replica in [#replicas], or -1.
   public int replicaIndex(DatanodeRow node) {
     for (int index = 0; index < replicas.length; index++) {
-      if (PackedReplica.nodeIndex(replicas[index]) == node.index) {
+      if (PackedReplicaState.nodeIndex(replicas[index]) == node.index) {
         return index;
       }
     }
@@ -98,13 +98,13 @@ public final class ExtentRow {
 
   public boolean isCurrentOn(DatanodeRow node) {
     int index = replicaIndex(node);
-    return index >= 0 && PackedReplica.hasFlag(replicas[index], PackedReplica.CURRENT);
+    return index >= 0 && PackedReplicaState.hasFlag(replicas[index], PackedReplicaState.CURRENT);
   }
 
   public int currentReplicas() {
     int count = 0;
     for (long replica : replicas) {
-      count += PackedReplica.hasFlag(replica, PackedReplica.CURRENT) ? 1 : 0;
+      count += PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT) ? 1 : 0;
     }
     return count;
   }
@@ -113,7 +113,7 @@ public final class ExtentRow {
   public long heldBlocks() {
     long total = 0;
     for (long replica : replicas) {
-      total += PackedReplica.heldBlocks(replica);
+      total += PackedReplicaState.heldBlocks(replica);
     }
     return total;
   }
@@ -124,7 +124,7 @@ public final class ExtentRow {
     var stripe = stripe();
     int max = stripe == null ? 0 : stripe.rows();
     for (long replica : replicas) {
-      max = Math.max(max, PackedReplica.mappedBlocks(replica));
+      max = Math.max(max, PackedReplicaState.mappedBlocks(replica));
     }
     return max;
   }
@@ -132,7 +132,7 @@ public final class ExtentRow {
   /// Returns the number of blocks that an additional replica would hold.
   public int copyBlocks(boolean colocatedWithParent) {
     return colocatedWithParent
-        ? Arrays.stream(replicas).mapToInt(PackedReplica::heldBlocks).max().orElse(0)
+        ? Arrays.stream(replicas).mapToInt(PackedReplicaState::heldBlocks).max().orElse(0)
         : mappedBlocks();
   }
 
@@ -140,7 +140,7 @@ public final class ExtentRow {
   public void expectCopy(DatanodeRow node, boolean colocatedWithParent) {
     int index = replicaIndex(node);
     replicas[index] =
-        PackedReplica.withBlockCounts(
+        PackedReplicaState.withBlockCounts(
             replicas[index], copyBlocks(colocatedWithParent), 0, mappedBlocks());
   }
 
@@ -148,7 +148,7 @@ public final class ExtentRow {
   public void inheritMappings(ExtentRow ancestor) {
     for (int index = 0; index < replicas.length; index++) {
       replicas[index] =
-          PackedReplica.withBlockCounts(replicas[index], 0, 0, ancestor.mappedBlocks());
+          PackedReplicaState.withBlockCounts(replicas[index], 0, 0, ancestor.mappedBlocks());
     }
   }
 
@@ -161,20 +161,20 @@ public final class ExtentRow {
       next[index] =
           old >= 0
               ? replicas[old]
-              : PackedReplica.withFlags(
-                  PackedReplica.of(node), PackedReplica.PROVISION_PENDING, provisionIndex > 0);
+              : PackedReplicaState.withFlags(
+                  PackedReplicaState.of(node), PackedReplicaState.PROVISION_PENDING, provisionIndex > 0);
     }
     replicas = next;
   }
 
   public void setFlags(DatanodeRow node, long flags, boolean set) {
     int index = replicaIndex(node);
-    replicas[index] = PackedReplica.withFlags(replicas[index], flags, set);
+    replicas[index] = PackedReplicaState.withFlags(replicas[index], flags, set);
   }
 
   public void setFlagsOnAll(long flags, boolean set) {
     for (int index = 0; index < replicas.length; index++) {
-      replicas[index] = PackedReplica.withFlags(replicas[index], flags, set);
+      replicas[index] = PackedReplicaState.withFlags(replicas[index], flags, set);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata.tables;
 
-import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ public final class VolumeLineage {
   public final TreeMap<String, ClusterVolumeRow> members = new TreeMap<>();
 
   /// Not null if its extents are fragments.
-  public @Nullable StripeRow stripe;
+  public @Nullable StripeTableEntry stripe;
 
   public VolumeLineage(long id, int replicas, @Nullable String preferLocal) {
     this.id = id;
@@ -25,7 +25,7 @@ public final class VolumeLineage {
 
   public static VolumeLineage ofStripe(long id, int data, int blocks) {
     var lineage = new VolumeLineage(id, 1, null);
-    lineage.stripe = new StripeRow(lineage, data, blocks);
+    lineage.stripe = new StripeTableEntry(lineage, data, blocks);
     return lineage;
   }
 }

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.metadata.PlacementViolationPage;
@@ -57,20 +57,20 @@ class ReplicaPlacementPolicyTest {
     var cluster = ModelCluster.of(TINY, 2, 100);
     cluster.assertRejected(Code.REFUSED, create("v", EXTENT, options(3, true)));
     cluster.change(create("v", EXTENT, new ClusterVolumeChange.Options(2, 2, false, null, false)));
-    cluster.apply(new MetadataCommand.SetLiveness("d1", false));
-    cluster.assertRejected(Code.BUSY, new MetadataCommand.BeginOpen("#v", cluster.attach("v"), 0));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
+    cluster.assertRejected(Code.BUSY, new ClusterMetadataCommand.BeginOpen("#v", cluster.attach("v"), 0));
   }
 
   @Test
   void aReservationIsCompletedAndMovedByTheScan() {
     var cluster = ModelCluster.of(TINY, 3, 100);
-    cluster.apply(new MetadataCommand.SetLiveness("d3", false));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d3", false));
     cluster.change(create("v", 2 * EXTENT, options(3, true)));
     assertEquals(List.of(2, 2, 0), extents(cluster));
 
-    cluster.apply(new MetadataCommand.SetLiveness("d3", true));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d3", true));
     cluster.addNode("d4", "h4", "z", 100);
-    cluster.apply(new MetadataCommand.SetMode("d1", NodeMode.DECOMMISSIONING));
+    cluster.apply(new ClusterMetadataCommand.SetMode("d1", NodeMode.DECOMMISSIONING));
     cluster.scan();
     assertEquals(List.of(0, 2, 2, 2), extents(cluster));
   }
@@ -79,7 +79,7 @@ class ReplicaPlacementPolicyTest {
   void aReservationThatBlocksADecommissionHasAReason() {
     var cluster = ModelCluster.of(TINY, 3, 100);
     cluster.change(create("v", EXTENT, options(3, true)));
-    cluster.apply(new MetadataCommand.SetMode("d1", NodeMode.DECOMMISSIONING));
+    cluster.apply(new ClusterMetadataCommand.SetMode("d1", NodeMode.DECOMMISSIONING));
     assertEquals(
         List.of("no other datanode is up and in service; bring a datanode back, or add a datanode"),
         cluster.state.blockedReservations(10));
@@ -103,7 +103,7 @@ class ReplicaPlacementPolicyTest {
     cluster.change(create("two", EXTENT, options(2, true)));
     cluster.write("three", 0, 0);
     cluster.write("two", 0, 0);
-    cluster.apply(new MetadataCommand.SetLiveness("d1", false));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
 
     assertEquals(
         List.of(2L, 1L), state.extentsToRepair(9).stream().map(ExtentMetadata::pid).toList());
@@ -112,14 +112,14 @@ class ReplicaPlacementPolicyTest {
     assertTrue(state.placeReplica(1, Set.of()).toString().contains("add a datanode"));
     cluster.addNode("d4", "h4", "z", 0);
     assertTrue(state.placeReplica(1, Set.of()).toString().contains("has enough free space"));
-    cluster.assertRejected(Code.NO_SPACE, new MetadataCommand.AddReplica(1, "d4"));
+    cluster.assertRejected(Code.NO_SPACE, new ClusterMetadataCommand.AddReplica(1, "d4"));
 
     assertEquals(Optional.empty(), state.surplusReplica(2));
     cluster.copy(2, "d3");
     assertEquals(Optional.of("d1"), state.surplusReplica(2));
 
     cluster.drop(2, "d1");
-    cluster.apply(new MetadataCommand.SetMode("d1", NodeMode.MAINTENANCE));
+    cluster.apply(new ClusterMetadataCommand.SetMode("d1", NodeMode.MAINTENANCE));
     assertEquals(List.of(), state.extentsToRepair(9));
     assertEquals(1, state.degradedExtents());
   }
@@ -133,7 +133,7 @@ class ReplicaPlacementPolicyTest {
     cluster.report();
     cluster.addNode("d2", "h2", "z", 1);
 
-    cluster.apply(new MetadataCommand.AddReplica(1, "d2"));
+    cluster.apply(new ClusterMetadataCommand.AddReplica(1, "d2"));
     assertInstanceOf(PlacementResult.None.class, cluster.state.placeReplica(2, Set.of()));
     cluster.report();
     assertInstanceOf(PlacementResult.None.class, cluster.state.placeReplica(2, Set.of()));

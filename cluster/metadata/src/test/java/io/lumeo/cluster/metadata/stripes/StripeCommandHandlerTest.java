@@ -7,12 +7,12 @@ import static io.lumeo.cluster.metadata.ModelCluster.options;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.MetadataCommand;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
-import io.lumeo.cluster.protocol.ExtentSlot;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
 import java.util.List;
 import java.util.Set;
@@ -48,7 +48,7 @@ class StripeCommandHandlerTest {
 
     assertThat(cluster.state.placeReplica(first, Set.of()))
         .isInstanceOf(PlacementResult.None.class);
-    cluster.assertRejected(Code.STALE, new MetadataCommand.AddReplica(first, "twin"));
+    cluster.assertRejected(Code.STALE, new ClusterMetadataCommand.AddReplica(first, "twin"));
     assertThat(cluster.state.findSpreadMove(first)).isEmpty();
     assertThat(cluster.state.findPlacementViolations(0, 100).pids())
         .containsExactly(fragments.getLast());
@@ -69,10 +69,10 @@ class StripeCommandHandlerTest {
 
     var node = holder(cluster, fragments.getFirst());
     long version = cluster.extent(fragments.getFirst()).version();
-    cluster.apply(new MetadataCommand.DropReplica(fragments.getFirst(), version, node, true));
+    cluster.apply(new ClusterMetadataCommand.DropReplica(fragments.getFirst(), version, node, true));
     buildFragments(cluster);
     cluster.assertRejected(Code.STALE, verified);
-    cluster.apply(new MetadataCommand.AbortErasureCoding("#v"));
+    cluster.apply(new ClusterMetadataCommand.AbortErasureCoding("#v"));
     cluster.scan();
 
     assertThat(cluster.state.extentCount()).isOne();
@@ -80,7 +80,7 @@ class StripeCommandHandlerTest {
     assertThat(code(cluster, "v", 2, 1)).doesNotContainAnyElementsOf(fragments);
     assertThat(cluster.state.extent(original)).isEmpty();
     cluster.assertRejected(Code.STALE, begin("v", 2, 1));
-    cluster.assertRejected(Code.NOT_FOUND, new MetadataCommand.AbortErasureCoding("#v"));
+    cluster.assertRejected(Code.NOT_FOUND, new ClusterMetadataCommand.AbortErasureCoding("#v"));
   }
 
   @Test
@@ -91,16 +91,16 @@ class StripeCommandHandlerTest {
     var wide = code(cluster, "wide", 2, 2);
     var narrow = code(cluster, "narrow", 3, 1);
 
-    cluster.apply(new MetadataCommand.SetLiveness("d1", false));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
 
     var queue = cluster.state.extentsToRepair(10).stream().map(ExtentMetadata::pid).toList();
     assertThat(queue).hasSize(2);
     assertThat(narrow).contains(queue.getFirst());
     assertThat(wide).contains(queue.getLast());
     assertThat(cluster.state.unavailableExtents()).isZero();
-    cluster.assertRejected(Code.REFUSED, new MetadataCommand.RemoveNode("d2"));
-    cluster.apply(new MetadataCommand.RemoveNode("d1"));
-    cluster.apply(new MetadataCommand.SetLiveness("d2", false));
+    cluster.assertRejected(Code.REFUSED, new ClusterMetadataCommand.RemoveNode("d2"));
+    cluster.apply(new ClusterMetadataCommand.RemoveNode("d1"));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d2", false));
     assertThat(cluster.state.degradedExtents()).isEqualTo(4);
     assertThat(cluster.state.unavailableExtents()).isEqualTo(2);
   }
@@ -140,13 +140,13 @@ class StripeCommandHandlerTest {
     return cluster.extent(name, 0).pid();
   }
 
-  private static MetadataCommand begin(String name, int data, int parity) {
-    return new MetadataCommand.BeginErasureCoding("#" + name, TINY.extentBlocks(), data, parity);
+  private static ClusterMetadataCommand begin(String name, int data, int parity) {
+    return new ClusterMetadataCommand.BeginErasureCoding("#" + name, TINY.extentBlocks(), data, parity);
   }
 
-  private static MetadataCommand finish(ModelCluster cluster, String name) {
+  private static ClusterMetadataCommand finish(ModelCluster cluster, String name) {
     long version = cluster.state.stripes().unfinished().getFirst().version();
-    return new MetadataCommand.FinishErasureCoding("#" + name, version);
+    return new ClusterMetadataCommand.FinishErasureCoding("#" + name, version);
   }
 
   /// Builds the fragments of the unfinished stripe and returns their pids.
@@ -158,9 +158,9 @@ class StripeCommandHandlerTest {
       cluster.node(node).prepare(extent);
       cluster.node(node).write(extent.pid(), 0, 1);
       cluster.node(node).write(extent.pid(), 1, 1);
-      cluster.apply(new MetadataCommand.MarkReplicaCurrent(extent.pid(), extent.version(), node));
+      cluster.apply(new ClusterMetadataCommand.MarkReplicaCurrent(extent.pid(), extent.version(), node));
     }
-    return fragments.stream().map(ExtentSlot::pid).toList();
+    return fragments.stream().map(ExtentMapEntry::pid).toList();
   }
 
   private static List<Long> code(ModelCluster cluster, String name, int data, int parity) {

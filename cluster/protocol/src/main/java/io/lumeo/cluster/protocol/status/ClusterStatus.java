@@ -15,7 +15,7 @@ import java.util.Optional;
 /// The status of a cluster as shown to users. Sizes are in bytes and include all replicas.
 ///
 /// @param stale whether it comes from a master that could not confirm its leadership
-/// @param problems most urgent first; see [ClusterProblems]
+/// @param problems most urgent first; see [ClusterProblemFactory]
 /// @param versions the version that each node last reported to the leader; empty if stale
 /// @param datanodeStats statistics of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(

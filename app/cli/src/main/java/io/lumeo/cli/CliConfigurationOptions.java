@@ -1,0 +1,41 @@
+package io.lumeo.cli;
+
+import io.lumeo.service.local.StorageSystemSelector;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options that choose a configuration and an output format. [CliHostOptions] and
+/// [StorageSystemOptions] extend them, so each option is declared once and a command offers only
+/// those it can use.
+public class CliConfigurationOptions {
+  /// The help of `--config`.
+  public static final String FILE =
+      "Configuration file (default: $LUMEO_CONFIG, then the pool's lumeo.yaml, then"
+          + " /etc/lumeo/lumeo.yaml).";
+
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocationOptions.DIRECTORY)
+  @Nullable Path directory;
+
+  @Option(names = "--config", paramLabel = "FILE", description = FILE)
+  @Nullable Path configuration;
+
+  @Mixin private OutputOption output = new OutputOption();
+
+  /// Called by picocli.
+  public CliConfigurationOptions() {}
+
+  public OutputOption output() {
+    return output;
+  }
+
+  public StorageSystemSelector selector() {
+    return StorageSystemSelector.of(directory, configuration);
+  }
+
+  /// Overridden by options that include `--dry-run`.
+  public boolean isDryRun() {
+    return false;
+  }
+}

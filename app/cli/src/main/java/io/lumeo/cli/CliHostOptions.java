@@ -1,0 +1,26 @@
+package io.lumeo.cli;
+
+import io.lumeo.service.local.StorageSystemSelector;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options of a command that runs programs on hosts.
+public class CliHostOptions extends CliConfigurationOptions {
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      description =
+          "Select a configured host. Single-system commands also accept 'local' or any SSH host.")
+  @Nullable String host;
+
+  @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")
+  boolean sudo;
+
+  /// Called by picocli.
+  public CliHostOptions() {}
+
+  @Override
+  public StorageSystemSelector selector() {
+    return super.selector().withHost(host, sudo);
+  }
+}

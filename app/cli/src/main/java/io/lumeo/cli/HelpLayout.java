@@ -1,0 +1,97 @@
+package io.lumeo.cli;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/// Lays out the `--help` output: top-level commands grouped by topic, and examples at the end.
+/// Stateless.
+public final class HelpLayout {
+  private static final String EXAMPLES_SECTION = "examples";
+
+  private record Topic(String heading, String commands) {}
+
+  private static final List<Topic> TOPICS =
+      List.of(
+          new Topic("Volumes", "up volume snapshot clone pool migration"),
+          new Topic("Protection", "policy retention bucket trash"),
+          new Topic("Monitoring", "doctor host alerts forecast report audit"),
+          new Topic("Cluster", "cluster client access-key"),
+          new Topic(
+              "Administration",
+              "serve login config agent helper lvm grow trim tune plan state completion help"));
+
+  private HelpLayout() {}
+
+  /// Returns up to two example command lines for a command or a group of commands.
+  public static List<String> examples(CommandSpec command) {
+    var prefix = command.qualifiedName(" ") + " ";
+    try (var file = Objects.requireNonNull(HelpLayout.class.getResourceAsStream("examples.txt"))) {
+      return new String(file.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> (line + " ").startsWith(prefix))
+          .limit(2)
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Adds `--help` to the root command and all its subcommands.
+  static void applyTo(CommandLine root) {
+    addHelp(root);
+    root.getCommandSpec()
+        .usageMessage()
+        .commandListHeading("")
+        .sectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpLayout::formatTopics);
+  }
+
+  private static void addHelp(CommandLine command) {
+    var spec = command.getCommandSpec();
+    // Picocli's standard help mixin would shift the parameters of command methods.
+    spec.addOption(
+        OptionSpec.builder("-h", "--help").usageHelp(true).description("Show this help.").build());
+    var sections = new ArrayList<>(spec.usageMessage().sectionKeys());
+    sections.add(EXAMPLES_SECTION);
+    spec.usageMessage()
+        .optionListHeading("%nOptions:%n")
+        .parameterListHeading("%n")
+        .commandListHeading("%nCommands:%n")
+        .sortOptions(false)
+        .abbreviateSynopsis(true)
+        .sectionKeys(sections)
+        .sectionMap()
+        .put(EXAMPLES_SECTION, HelpLayout::formatExamples);
+    command.getSubcommands().values().forEach(HelpLayout::addHelp);
+  }
+
+  private static String formatTopics(Help help) {
+    var text = new StringBuilder();
+    for (var topic : TOPICS) {
+      text.append("%n%s:%n".formatted(topic.heading()));
+      for (var name : topic.commands().split(" ", -1)) {
+        var command = help.subcommands().get(name);
+        if (command != null) {
+          text.append(
+              "  %-12s%s%n".formatted(name, command.commandSpec().usageMessage().description()[0]));
+        }
+      }
+    }
+    return text.toString();
+  }
+
+  private static String formatExamples(Help help) {
+    return examples(help.commandSpec()).stream()
+        .collect(Collectors.joining("\n  ", "\nExamples:\n  ", "\n"));
+  }
+}

@@ -1,0 +1,59 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.SubcommandDefinition;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.naming.StorageAddress;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// The commands that every kind of storage shares.
+
+public final class StorageCommandRegistry {
+  static final String VOLUME = "The volume: [SYSTEM:][POOL/]NAME.";
+  static final String SNAPSHOT =
+      "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be a time: 'latest', 'yesterday', 2026-12-24.";
+
+  private StorageCommandRegistry() {}
+
+  /// Returns the definitions of these commands.
+  public static List<SubcommandDefinition> entries(CliSession session) {
+    var clone = "Create a writable clone of a snapshot or volume.";
+    return List.of(
+        new SubcommandDefinition(
+            "pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
+        new SubcommandDefinition(
+            "volume",
+            "Create, list, mount, resize and delete volumes.",
+            () -> new VolumeCommands(session)),
+        new SubcommandDefinition("volume clone", clone, () -> new CloneCommand(session)),
+        new SubcommandDefinition(
+            "snapshot",
+            "Create, copy, restore and delete snapshots.",
+            () -> new SnapshotCommands(session)),
+        new SubcommandDefinition("clone", clone, () -> new CloneCommand(session)),
+        new SubcommandDefinition(
+            "trash",
+            "List, restore and purge deleted volumes and snapshots.",
+            () -> new TrashCommands(session)),
+        new SubcommandDefinition(
+            "host",
+            "Show the inventory and health of one system.",
+            () -> new HostInventoryCommands(session)),
+        new SubcommandDefinition(
+            "plan",
+            "Resume or roll back interrupted operations.",
+            () -> new PlanCommands(session)));
+  }
+
+  /// How full something is, as a table shows it: `81.3`.
+  static @Nullable String percent(@Nullable SpaceUsage usage) {
+    return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
+  }
+
+  /// The default system, if no address was given.
+  static StorageAddress orDefault(@Nullable StorageAddress address) {
+    return address == null ? new StorageAddress("", "") : address;
+  }
+}

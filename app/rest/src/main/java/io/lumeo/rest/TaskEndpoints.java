@@ -1,0 +1,47 @@
+package io.lumeo.rest;
+
+import static io.lumeo.http.HttpBodyType.many;
+import static io.lumeo.http.HttpBodyType.one;
+
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestContext;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+
+/// The REST routes for background tasks, running and ended.
+record TaskEndpoints(TaskManager tasks) implements EndpointGroup {
+  static final String TASKS = "/api/v1/tasks";
+  private static final String[] FILTER_FIELDS = {"state", "verb", "by"};
+
+  @Override
+  public List<ApiRoute> routes() {
+    return List.of(
+        ApiRoute.of("GET", TASKS, "lists the tasks, newest first", this::list)
+            .paged()
+            .filterableBy(FILTER_FIELDS)
+            .produces(many(TaskView.class)),
+        ApiRoute.of("GET", TASKS + "/{task}", "returns a task", this::task)
+            .produces(one(TaskView.class)),
+        ApiRoute.of(
+            "DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
+  }
+
+  private ApiResponse list(RequestContext call) throws IOException {
+    return Paginator.of(
+        call,
+        Paginator.filter(call, tasks.list(), FILTER_FIELDS),
+        TaskView::id,
+        Comparator.reverseOrder());
+  }
+
+  private ApiResponse task(RequestContext call) throws IOException {
+    return ApiResponse.ok(tasks.task(call.pathParam("task")));
+  }
+
+  private ApiResponse cancel(RequestContext call) throws IOException {
+    tasks.cancel(call.pathParam("task"));
+    return ApiResponse.noContent();
+  }
+}

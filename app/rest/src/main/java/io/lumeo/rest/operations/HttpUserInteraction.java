@@ -1,0 +1,69 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
+import io.lumeo.service.ProgressKind;
+import io.lumeo.service.CloseableProgressMonitor;
+import io.lumeo.service.UserInteraction;
+import io.lumeo.service.server.ServerServiceContext;
+import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.storage.naming.StorageAddress;
+import java.util.List;
+import java.util.Optional;
+
+/// Connects a service to an HTTP request. The request itself is the confirmation.
+public record HttpUserInteraction(RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
+    implements UserInteraction {
+  static ServerServiceContext context(StorageSystemRegistry systems, RequestContext call)
+      throws StorageException {
+    var requester =
+        new HttpUserInteraction(
+            call, call.flag(ApiRoute.DRY_RUN), call.number(StorageChangeEndpoints.SEQUENCE));
+    return new ServerServiceContext(systems, author(call.caller()), requester, Optional.empty());
+  }
+
+  @Override
+  public CloseableProgressMonitor progress(ProgressKind activity) {
+    return new HttpProgressAdapter(call);
+  }
+
+  @Override
+  public void setAudited(boolean isAudited) {
+    call.markRecorded(isAudited);
+  }
+
+  @Override
+  public void onApply(String plan) {
+    call.linkPlan(plan);
+  }
+
+  /// A rollback reads the snapshot and may delete it, and the path names only the volume.
+  @Override
+  public void requireAccess(StorageAddress address) throws StorageException {
+    var snapshot = address.path();
+    var caller = call.caller();
+    if (!caller.canAccess(List.of("systems", call.pathParam("system"), "snapshots", snapshot))) {
+      throw new StorageException.Denied(
+          ("snapshot %s belongs to another volume and is outside the scope of token %s; ask"
+                  + " an administrator for access")
+              .formatted(HumanFormat.sanitize(snapshot), caller.name()));
+    }
+  }
+
+  static ChangeAuthor author(CallerIdentity caller) {
+    return ChangeAuthor.manual(actor(caller), caller.name(), caller.from());
+  }
+
+  /// The caller, as the audit record names it.
+  public static String actor(CallerIdentity caller) {
+    return switch (caller.via()) {
+      case OWNER, CERTIFICATE, ADDRESS, ANONYMOUS -> caller.name();
+      case TOKEN -> "token:" + caller.name();
+      case SESSION -> "user:" + caller.name();
+    };
+  }
+}

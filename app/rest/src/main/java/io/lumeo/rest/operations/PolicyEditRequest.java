@@ -1,0 +1,54 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.PolicyChange;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A request to add or change a policy. A change leaves omitted fields unchanged.
+///
+/// @param id the ID of a new policy; derived from its first volume by default
+/// @param system the system for addresses without one; optional if there is only one
+/// @param volumes addresses, UUIDs, or patterns such as `vg0/db-*`
+/// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
+/// @param keep the number of latest snapshots to keep
+/// @param retention the retention counts, instead of `keep`
+public record PolicyEditRequest(
+    @Nullable String id,
+    @Nullable String title,
+    @Nullable String system,
+    List<String> volumes,
+    @Nullable String schedule,
+    @Nullable String zone,
+    @Nullable Integer keep,
+    PolicyView.@Nullable RetentionView retention,
+    @Nullable Boolean paused) {
+
+  public PolicyEditRequest {
+    if (keep != null && retention != null) {
+      throw new IllegalArgumentException("specify 'keep' or 'retention', not both");
+    }
+    if (keep != null && keep < 1) {
+      throw new IllegalArgumentException("'keep' must be at least 1");
+    }
+    if (Stream.of(id, title, schedule, zone)
+        .anyMatch(text -> text != null && text.chars().anyMatch(Character::isISOControl))) {
+      throw new IllegalArgumentException("policy fields must not contain control characters");
+    }
+  }
+
+  PolicyChange change() {
+    var counts = new LinkedHashMap<String, Integer>();
+    if (retention != null) {
+      JsonRecordMapper.fields(retention)
+          .forEach((key, value) -> {
+            if (value instanceof Integer count) {
+              counts.put(key, count);
+            }
+          });
+    }
+    return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused);
+  }
+}

@@ -1,0 +1,136 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.agent.change.ChangeAuthor;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.HttpBodyType;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.rest.Paginator;
+import io.lumeo.rest.EndpointGroup;
+import io.lumeo.service.client.InventoryPage;
+import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
+import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
+import io.lumeo.service.client.RemoteDriverMessages.UnmodifiedExtents;
+import io.lumeo.service.server.RemoteDriverService;
+import io.lumeo.service.server.ServerServiceContext;
+import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The REST routes that expose the served pool's `StorageSystem` to commands and agents in other
+/// processes.
+///
+/// They accept any [Change], including those that read the server's files or set reserved tags, so
+/// they require an administrator. A client sends only the ID of a server-created plan, and the
+/// driver recomputes that plan before applying it.
+final class RemoteDriverEndpoints implements EndpointGroup {
+  private static final String INVENTORY = StorageSystemEndpoints.SYSTEM + "/inventory";
+  private static final String PLANS = StorageSystemEndpoints.SYSTEM + "/plans";
+
+  private final StorageSystemRegistry systems;
+  private final RemoteDriverService driver;
+
+  RemoteDriverEndpoints(StorageSystemRegistry systems) {
+    this.systems = systems;
+    this.driver = new RemoteDriverService(systems);
+  }
+
+  @Override
+  public List<ApiRoute> routes() {
+    return Stream.of(
+            ApiRoute.of("GET", INVENTORY, "returns the driver's inventory", this::inventory)
+                .paged()
+                .produces(HttpBodyType.one(InventoryPage.class)),
+            ApiRoute.of(
+                    "GET",
+                    INVENTORY + "/{uuid}",
+                    "returns the driver-specific details of a pool or volume",
+                    call -> ApiResponse.ok(driver.details(system(call), call.pathParam("uuid"))))
+                .produces(HttpBodyType.one(DriverDetails.class)),
+            ApiRoute.of(
+                    "GET",
+                    INVENTORY + "/{uuid}/unmodified",
+                    "lists the ranges of a snapshot that are unchanged since its creation",
+                    call -> ApiResponse.ok(driver.unmodified(system(call), call.pathParam("uuid"))))
+                .produces(HttpBodyType.one(UnmodifiedExtents.class)),
+            ApiRoute.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
+                .produces(HttpBodyType.one(UnfinishedPlans.class)),
+            ApiRoute.of("POST", PLANS, "plans a change", this::plan)
+                .readOnly()
+                .consumes(HttpBodyType.one(Change.class))
+                .produces(HttpBodyType.one(Plan.class)),
+            change("apply", "applies a plan", this::apply)
+                .queryParam("verb", "string")
+                .queryParam("reason", "string"),
+            change("finish", "resumes an interrupted plan", call -> recover(call, true)),
+            change("undo", "rolls back an interrupted plan", call -> recover(call, false)))
+        .map(route -> route.requireRole(UserRole.ADMINISTRATOR))
+        .toList();
+  }
+
+  private ApiRoute change(String verb, String summary, ApiRoute.RouteHandler action) {
+
+    return ApiRoute.of("POST", PLANS + "/{plan}/" + verb, summary, action)
+        .produces(HttpBodyType.one(PlanOutcome.class))
+        .storageChange();
+  }
+
+  private ApiResponse unfinished(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(driver.unfinished(system(call)));
+  }
+
+  /// A page has all pools, and the next volumes by name.
+  private ApiResponse inventory(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(
+        driver.inventory(system(call), call.query("after").orElse(""), Paginator.limit(call)));
+  }
+
+  private ApiResponse plan(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(driver.plan(system(call), call.body(Change.class)));
+  }
+
+  /// The client has already enforced the owner's rules.
+  private ApiResponse apply(RequestContext call) throws StorageSystemException, IOException {
+    var context =
+        new ServerServiceContext(
+            systems,
+            author(call),
+            new HttpUserInteraction(call, false, Optional.empty()),
+            Optional.empty());
+    return ApiResponse.ok(
+        driver.apply(context, system(call), call.pathParam("plan"), ownerParameter(call, "verb")));
+  }
+
+  /// The actor is always the authenticated caller; the reason names the user that it acts for.
+  private static ChangeAuthor author(RequestContext call) {
+    var caller = HttpUserInteraction.author(call.caller());
+    return ownerParameter(call, "reason")
+        .map(reason -> new ChangeAuthor(caller.actor(), caller.source(), "on behalf of " + reason))
+        .orElse(caller);
+  }
+
+  /// Trusts only the owner, who can write the audit log anyway. Other callers could disguise a
+  /// change.
+  private static Optional<String> ownerParameter(RequestContext call, String name) {
+    return call.query(name).filter(_ -> call.caller().via() == CallerIdentity.AuthMethod.OWNER);
+  }
+
+  private ApiResponse recover(RequestContext call, boolean finish)
+      throws StorageSystemException, IOException {
+    return ApiResponse.ok(
+        driver.recover(
+            HttpUserInteraction.context(systems, call), system(call), call.pathParam("plan"), finish));
+  }
+
+  private static String system(RequestContext call) {
+    return call.pathParam("system");
+  }
+}

@@ -1,0 +1,56 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.rest.EndpointGroup;
+import io.lumeo.service.server.AgentFacade;
+import io.lumeo.service.server.MonitoringService;
+import io.lumeo.service.server.ServedPoolService;
+import io.lumeo.service.server.StorageSystemRegistry;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The groups of REST routes that a server mounts.
+public final class RestEndpointRegistry {
+  private RestEndpointRegistry() {}
+
+  /// The tree `/api/v1/systems`. It needs no agent and no state, so every server has it.
+  ///
+  /// @param pool that the server serves
+  public static EndpointGroup ofStorage(
+      StorageSystemRegistry systems, Optional<? extends PoolHandle> pool) {
+    var all =
+        join(
+            new StorageSystemEndpoints(systems),
+            new StorageChangeEndpoints(systems),
+            new ClusterEndpoints(systems),
+            new ObjectStorageEndpoints(systems));
+    return pool.isEmpty()
+        ? all
+        : join(
+            all,
+            new ServedPoolEndpoints(new ServedPoolService(systems, pool.get())),
+            new RemoteDriverEndpoints(systems));
+  }
+
+  /// The routes that require an agent.
+  ///
+  /// @param version the Lumeo version
+  public static EndpointGroup ofAgent(
+      AgentFacade managed, StorageSystemRegistry systems, String version) {
+    var policies = new PolicyEndpoints(managed, systems);
+    var monitoring = new MonitoringService(managed);
+    return join(
+        new SnapshotEndpoints(systems),
+        new ForecastEndpoints(managed, systems, monitoring, version),
+        policies,
+        new PolicyChangeEndpoints(systems, policies),
+        new MigrationEndpoints(managed, systems),
+        new AlertEndpoints(monitoring, systems),
+        new AuditAndReportEndpoints(monitoring),
+        new ConfigurationEndpoints(systems));
+  }
+
+  private static EndpointGroup join(EndpointGroup... groups) {
+    return () -> Stream.of(groups).flatMap(group -> group.routes().stream()).toList();
+  }
+}

@@ -1,0 +1,238 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.HttpBodyType;
+import io.lumeo.http.RequestContext;
+import io.lumeo.rest.Paginator;
+import io.lumeo.rest.EndpointGroup;
+import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
+import io.lumeo.service.client.RemoteDriverMessages.UsageView;
+import io.lumeo.service.server.RegisteredStorageSystem;
+import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.SpaceUsageExplanation;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.ChangedExtent;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/// The resources that show systems and their pools, volumes, snapshots and trash.
+record StorageSystemEndpoints(StorageSystemRegistry systems) implements EndpointGroup {
+  static final String SYSTEM = "/api/v1/systems/{system}";
+
+  private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
+  private static final String USAGE = "usage";
+
+  /// The settable fields of a volume or snapshot.
+  private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
+
+  private static final String[] FILTER_FIELDS = {
+    "kind", "pool", "origin", "originUuid", "policy", "tags"
+  };
+
+  @Override
+  public List<ApiRoute> routes() {
+    return List.of(
+        ApiRoute.of(
+                "GET",
+                "/api/v1/systems",
+                "lists the systems",
+                _ -> ApiResponse.ok(systems.members().stream().map(this::view).toList()))
+            .produces(HttpBodyType.many(StorageSystemView.class)),
+        ApiRoute.of(
+                "GET",
+                SYSTEM,
+                "returns a system",
+                call -> ApiResponse.ok(view(systems.member(call.pathParam("system")))))
+            .produces(HttpBodyType.one(StorageSystemView.class)),
+        ApiRoute.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
+            .produces(HttpBodyType.many(StoragePoolView.class)),
+        ApiRoute.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
+            .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
+            .produces(HttpBodyType.one(StoragePoolView.class)),
+        list(SYSTEM + "/volumes", "lists the volumes", false),
+        one(SYSTEM + "/volumes/{volume}", "returns a volume"),
+        explanation(SYSTEM + "/volumes/{volume}"),
+        explanation(SNAPSHOT),
+        list(SYSTEM + "/snapshots", "lists the snapshots", true),
+        one(SNAPSHOT, "returns a snapshot"),
+        ApiRoute.of(
+                "GET",
+                SNAPSHOT + "/changes",
+                "lists the ranges that differ between two snapshots",
+                this::changes)
+            .queryParam("since", "string")
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .paged()
+            .produces(HttpBodyType.many(ChangedExtent.class)),
+        ApiRoute.of("GET", SYSTEM + "/trash", "lists the trash", this::trash)
+            .paged()
+            .produces(HttpBodyType.many(TrashView.class)),
+        ApiRoute.of(
+                "POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
+            .readOnly()
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .consumes(HttpBodyType.one(UsageRequest.class))
+            .produces(HttpBodyType.one(UsageView.class)));
+  }
+
+  private ApiRoute list(String template, String summary, boolean snapshots) {
+    return ApiRoute.of("GET", template, summary, call -> volumes(call, snapshots))
+        .paged()
+        .filterableBy(FILTER_FIELDS)
+        .produces(HttpBodyType.many(VolumeView.class));
+  }
+
+  private ApiRoute one(String template, String summary) {
+    return ApiRoute.of("GET", template, summary, this::volume)
+        .versionedBy(VERSION)
+        .queryParam(USAGE, "boolean")
+        .withDeadline(ApiRoute.LONG_DEADLINE)
+        .produces(HttpBodyType.one(VolumeView.class));
+  }
+
+  private ApiRoute explanation(String object) {
+    return ApiRoute.of(
+            "GET",
+            object + "/explanation",
+            "explains the space usage of a volume or snapshot",
+            this::explain)
+        .produces(HttpBodyType.one(SpaceUsageExplanation.class));
+  }
+
+  private ApiResponse explain(RequestContext call) throws StorageSystemException, IOException {
+    return ApiResponse.ok(
+        new VolumeService(HttpUserInteraction.context(systems, call)).explain(ref(call)));
+  }
+
+  private ApiResponse pools(RequestContext call) throws IOException {
+    var member = systems.member(call.pathParam("system"));
+    return ApiResponse.ok(
+        member
+            .inventory()
+            .map(inventory ->
+                StoragePoolView.of(inventory, systems.statuses(), member.commandTarget()))
+            .orElse(List.of()));
+  }
+
+  private ApiResponse pool(RequestContext call) throws StorageSystemException, IOException {
+    var member = systems.member(call.pathParam("system"));
+    var inventory = member.requireInventory();
+    var pool = new VolumeNameResolver(inventory).pool(call.pathParam("pool"));
+    return ApiResponse.ok(
+        StoragePoolView.of(inventory, pool, systems.statuses(), member.commandTarget()));
+  }
+
+  private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
+    var member = systems.member(call.pathParam("system"));
+    var views =
+        member
+            .inventory()
+            .map(inventory ->
+                inventory.volumes().stream()
+                    .filter(volume ->
+                        volume.isSnapshot() == snapshots && !VolumeNameResolver.isTrashed(volume))
+                    .map(
+                        VolumeView.in(
+                            inventory,
+                            systems.statuses(),
+                            member.commandTarget(),
+                            systems.counts(member, inventory)))
+                    .toList())
+            .orElse(List.of());
+    // Two groups of a host may have one name; only then is the uuid part of the position.
+    var paths =
+        views.stream().collect(Collectors.groupingBy(VolumeView::path, Collectors.counting()));
+    return Paginator.of(
+        call,
+        Paginator.filter(call, views, FILTER_FIELDS),
+        view ->
+            paths.getOrDefault(view.path(), 0L) > 1 ? view.path() + " " + view.uuid() : view.path(),
+        Comparator.naturalOrder());
+  }
+
+  private ApiResponse volume(RequestContext call) throws StorageSystemException, IOException {
+    var member = systems.member(call.pathParam("system"));
+    var inventory = member.requireInventory();
+    var volume = ref(call).resolve(new VolumeNameResolver(inventory));
+    var counts =
+        call.flag(USAGE)
+            ? systems.count(member, inventory, Set.of(volume.uuid()), new HttpProgressAdapter(call))
+            : systems.counts(member, inventory);
+    return ApiResponse.ok(
+        VolumeView.in(inventory, systems.statuses(), member.commandTarget(), counts).apply(volume));
+  }
+
+  private ApiResponse trash(RequestContext call) throws IOException {
+    var member = systems.member(call.pathParam("system"));
+    var views =
+        member
+            .inventory()
+            .map(inventory -> TrashView.of(inventory, systems.counts(member, inventory)))
+            .orElse(List.of());
+    return Paginator.of(
+        call, views, view -> view.originalName() + " " + view.uuid(), Comparator.naturalOrder());
+  }
+
+  private ApiResponse count(RequestContext call) throws StorageSystemException, IOException {
+    var member = systems.member(call.pathParam("system"));
+    var inventory = member.requireInventory();
+    var wanted = call.body(UsageRequest.class).volumes();
+    var uuids = wanted.isEmpty() ? inventory.volumes().stream().map(Volume::uuid).toList() : wanted;
+    var bytes = new TreeMap<String, Long>();
+    systems
+        .count(member, inventory, Set.copyOf(uuids), new HttpProgressAdapter(call))
+        .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
+    return ApiResponse.ok(new UsageView(bytes));
+  }
+
+  // --- snapshot differences
+
+  /// Each page starts at the byte offset where the previous one ended.
+  private ApiResponse changes(RequestContext call) throws StorageSystemException, IOException {
+    var snapshots = new SnapshotService(HttpUserInteraction.context(systems, call));
+    var since = call.query("since").orElse(null);
+    return Paginator.read(
+        call,
+        change -> Long.toString(change.end()),
+        (after, limit) -> snapshots.changes(ref(call).address(), since, position(after), limit));
+  }
+
+  private static long position(Optional<String> after) throws StorageException {
+    try {
+      return Long.parseLong(after.orElse("0"));
+    } catch (NumberFormatException e) {
+      throw new StorageException.InvalidArgument(
+          "invalid 'after' value '%s': expected the end offset of the last change"
+              .formatted(after.orElse("")));
+    }
+  }
+
+  private StorageSystemView view(RegisteredStorageSystem member) {
+    return StorageSystemView.of(member, systems.statuses(), systems.isServed(member));
+  }
+
+  /// The volume or snapshot that the path names.
+  static VolumeLookup ref(RequestContext call) {
+    return call.path().containsKey("snapshot")
+        ? VolumeLookup.snapshot(address(call, call.pathParam("snapshot")))
+        : VolumeLookup.volume(address(call, call.pathParam("volume")));
+  }
+
+  /// A name on the system of the path.
+  static StorageAddress address(RequestContext call, String name) {
+    return new StorageAddress(call.pathParam("system"), name);
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.rest.operations;
+
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A request to create an empty volume of `sizeBytes`, or a clone of `origin`.
+///
+/// @param pool a thin pool, or a volume group for a thick volume; optional if the system has only
+///   one. A clone uses its origin's pool
+/// @param origin a thin snapshot or volume, or null
+/// @param keyFile the host path of the encryption key for an empty volume, or null
+/// @param quotaBytes the limit on its pool usage, or null
+/// @param externalOrigin a host file or device that backs unwritten blocks, or null; administrators
+///   only
+/// @param options values for the pool's `volumeOptions`, or null
+public record VolumeCreateRequest(
+    String name,
+    @Nullable String pool,
+    @Nullable Long sizeBytes,
+    List<String> tags,
+    @Nullable String origin,
+    @Nullable String keyFile,
+    @Nullable Long quotaBytes,
+    @Nullable String externalOrigin,
+    @Nullable Map<String, Object> options) {
+  public VolumeCreateRequest {
+    if ((sizeBytes == null) == (origin == null)) {
+      throw new IllegalArgumentException(
+          "specify either sizeBytes for an empty volume or origin for a clone");
+    }
+    if (origin != null && (pool != null || keyFile != null || externalOrigin != null)) {
+      throw new IllegalArgumentException(
+          "a clone inherits pool, keyFile and externalOrigin from its origin; omit them");
+    }
+  }
+
+  /// A value may be a string, a number or a boolean.
+  SortedMap<String, String> optionsAsText() {
+    var texts = new TreeMap<String, String>();
+    if (options != null) {
+      options.forEach((option, value) -> texts.put(option, value.toString()));
+    }
+    return texts;
+  }
+}

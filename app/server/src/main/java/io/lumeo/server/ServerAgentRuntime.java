@@ -1,0 +1,304 @@
+package io.lumeo.server;
+
+import io.lumeo.accounts.AccountService;
+import io.lumeo.accounts.GroupRoleMapping;
+import io.lumeo.accounts.oidc.OidcClient;
+import io.lumeo.accounts.oidc.OidcClientConfig;
+import io.lumeo.agent.Agent;
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.EmbeddedAgent;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.MonitoringListener;
+import io.lumeo.agent.monitoring.AgentMonitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.BuildVersion;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationDirectory;
+import io.lumeo.configuration.SecretReader;
+import io.lumeo.configuration.settings.OidcSettings;
+import io.lumeo.http.UserRole;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.rest.RestServer;
+import io.lumeo.rest.ServerEventBus;
+import io.lumeo.rest.TaskManager;
+import io.lumeo.rest.operations.RestEndpointRegistry;
+import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.service.local.HostResolver;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.server.AgentFacade;
+import io.lumeo.service.server.StorageSystemRegistry;
+import io.lumeo.state.StateDatabase;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/// The management components of a server: its embedded agent, monitoring, tasks and accounts.
+public final class ServerAgentRuntime implements Closeable {
+  private static final Logger LOG = System.getLogger(ServerAgentRuntime.class.getName());
+
+  private final Path file;
+  private final EmbeddedAgent agent;
+  private final AgentMonitoring watch;
+  private final TaskManager tasks;
+  private final ServerEventBus events;
+  private final SecretReader secrets;
+  private final AccountService accounts;
+  private boolean allowsRemoteAccess;
+
+  private ServerAgentRuntime(
+      Path file,
+      EmbeddedAgent agent,
+      MonitorAndTasks monitoring,
+      ServerEventBus events,
+      SecretReader secrets)
+      throws IOException {
+    this.file = file;
+    this.agent = agent;
+    this.watch = monitoring.watch();
+    this.tasks = monitoring.tasks();
+    this.events = events;
+    this.secrets = secrets;
+    this.accounts = AccountService.open(agent.state().database(), agent.state().time());
+  }
+
+  /// Opens the components once the server has its pool.
+  @FunctionalInterface
+  public interface Factory {
+    /// Opens the components; empty if the server manages nothing.
+    ///
+    /// @throws IOException if the configuration or the state database cannot be opened
+    Optional<ServerAgentRuntime> open(Optional<ServedPool> pool) throws IOException;
+
+    /// A factory for a server that only serves its pool.
+    static Factory none() {
+      return _ -> Optional.empty();
+    }
+  }
+
+  /// Opens the components. No host is contacted before [#start].
+  ///
+  /// @param file the main configuration file
+  /// @throws StorageException.Busy if another process uses the same state database
+  /// @throws StorageException.OutOfSpace if the state's disk is full and has no reserve
+  public static ServerAgentRuntime open(
+      Path file,
+      Configuration configuration,
+      ProcessEnvironment environment,
+      Optional<ServedPool> pool)
+      throws IOException {
+    try {
+      return assemble(file, configuration, environment, pool);
+    } catch (StorageException.Busy other) {
+      throw other;
+    } catch (IOException | RuntimeException e) {
+      var shortage = Agent.reserveOf(configuration).shortage();
+      if (shortage.isEmpty() && !DiskFullChangeRejector.isCauseOf(e)) {
+        throw e;
+      }
+      var place = configuration.stateLocation(new SecretReader(environment.environment()));
+      var full =
+          new StorageException.OutOfSpace(
+              "cannot open the state %s: %s".formatted(place, shortage.orElse("its disk is full")));
+      full.addSuppressed(e);
+      throw full;
+    }
+  }
+
+  private static ServerAgentRuntime assemble(
+      Path file,
+      Configuration configuration,
+      ProcessEnvironment environment,
+      Optional<ServedPool> pool)
+      throws IOException {
+    var secrets = new SecretReader(environment.environment());
+    var other = StateDatabase.ownerPid(configuration.stateLocation(secrets));
+    if (other.isPresent()) {
+      throw new StorageException.Busy(
+          "the hosts of %s are already managed by process %d; stop that process first"
+              .formatted(file, other.getAsLong()));
+    }
+    var events = new ServerEventBus();
+    var monitoring = new AtomicReference<MonitorAndTasks>();
+    var agent =
+        EmbeddedAgent.open(
+            file,
+            new Agent.Dependencies(
+                environment.time(),
+                environment.random(),
+                new HostResolver(environment, dir -> access(dir, pool)).hostFactory(),
+                state -> openMonitoring(state, monitoring, events, pool),
+                secrets),
+            new SighupHandler());
+    try {
+      return new ServerAgentRuntime(file, agent, monitoring.get(), events, secrets);
+    } catch (IOException | RuntimeException e) {
+      agent.close();
+      throw e;
+    }
+  }
+
+  /// Monitors the agent's polls, and serves REST too.
+  private record MonitorAndTasks(AgentMonitoring watch, TaskManager tasks) {}
+
+  private static MonitoringListener openMonitoring(
+      AgentState state,
+      AtomicReference<MonitorAndTasks> known,
+      ServerEventBus events,
+      Optional<ServedPool> pool)
+      throws IOException {
+    var watch = AgentMonitoring.open(state, BuildVersion.current());
+    var tasks = TaskManager.open(state.database(), events, state.time());
+    known.set(new MonitorAndTasks(watch, tasks));
+    return new ServerEventPublisher(
+        watch,
+        state,
+        events,
+        tasks,
+        pool.map(ServedPool::volumes),
+        host ->
+            pool.isPresent()
+                && host.location()
+                    .selectingDirectory()
+                    .filter(pool.get()::isServedFrom)
+                    .isPresent());
+  }
+
+  private static Optional<PoolConnector> access(Path dir, Optional<ServedPool> pool) {
+    return pool.filter(served -> served.isServedFrom(dir))
+        .map(served -> new InProcessPoolAccess(served, dir));
+  }
+
+  /// The served pool as a system that no configuration names. Its plans are kept in its directory.
+  static ManagedHost unconfigured(String name, Path directory, ServedPool pool) {
+    var dir = directory.toAbsolutePath().normalize();
+    return new HostResolver(
+            ProcessEnvironment.real(), _ -> Optional.of(new InProcessPoolAccess(pool, dir)))
+        .hostFactory()
+        .open(HostResolver.inDirectory(name, dir), dir.resolve(PoolConfigFiles.STATE));
+  }
+
+  /// Accesses this process's pool directly, because the listeners start later and stop earlier than
+  /// the agent.
+  private record InProcessPoolAccess(ServedPool pool, Path dir) implements PoolConnector {
+    @Override
+    public PoolHandle connect() {
+      return pool.volumes().nonClosingView();
+    }
+
+    @Override
+    public Duration clientGrace() {
+      return Duration.ofSeconds(2);
+    }
+
+    @Override
+    public List<String> options() {
+      return List.of("--dir", dir.toString());
+    }
+  }
+
+  /// Enables the TLS listener, if a certificate is configured.
+  ServerAgentRuntime allowRemoteAccess() {
+    allowsRemoteAccess = true;
+    return this;
+  }
+
+  /// Exposes them over HTTP to the accounts here, by role.
+  ///
+  /// @param pool that the server serves
+  /// @return the systems of the server
+  StorageSystemRegistry attach(RestServer.Builder http, Optional<ManagedHost> pool, Path poolState)
+      throws IOException {
+    var state = agent.state();
+    var clock = state.time();
+    var managed = new AgentFacade(agent, watch, new ConfigurationDirectory(file));
+    var systems = new StorageSystemRegistry(Optional.of(managed), pool, poolState);
+    var settings = state.configuration().get().server();
+    http.events(events)
+        .names(settings.names())
+        .proxies(settings.proxies())
+        .accounts(accounts)
+        .tasks(tasks)
+        .state(state.database(), clock)
+        .auditor(new HttpAuditLogWriter(state.audit(), clock))
+        .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
+        .resources(RestEndpointRegistry.ofAgent(managed, systems, BuildVersion.current()));
+    settings.oidc().ifPresent(provider -> enableOidc(provider, http));
+    if (allowsRemoteAccess && settings.tls().isPresent()) {
+      var tls = settings.tls().get();
+      var address = ServerOptions.address(settings.listen().toString());
+      http.tlsListener(address, tls.certificate(), tls.key());
+    }
+    return systems;
+  }
+
+  private void enableOidc(OidcSettings settings, RestServer.Builder http) {
+    var secret = settings.secret();
+    var client =
+        new OidcClientConfig(
+            settings.issuer(),
+            settings.client(),
+            secret.isPresent() ? () -> secrets.read(secret.get()).reveal() : null,
+            settings.caCertificate().orElse(null),
+            settings.scopes(),
+            settings.roles().claim());
+    var roles =
+        new GroupRoleMapping(
+            Map.of(
+                UserRole.ADMINISTRATOR,
+                settings.roles().administrator(),
+                UserRole.OPERATOR,
+                settings.roles().operator(),
+                UserRole.VIEWER,
+                settings.roles().viewer()));
+    http.provider(settings.name(), new OidcClient(client, agent.state().time()), roles);
+  }
+
+  /// A one-time login link for the owner, valid for ten minutes; empty if an enabled user has a
+  /// password.
+  Optional<String> initialLoginLink() {
+    return accounts.users().stream().allMatch(user -> user.disabled() || user.provider() != null)
+        ? Optional.of("/?link=" + accounts.createLoginCode())
+        : Optional.empty();
+  }
+
+  /// The warning for running on the reserve of a full disk.
+  Optional<String> warning() {
+    return agent
+        .state()
+        .audit()
+        .reserve()
+        .shortage()
+        .map(full ->
+            full
+                + "; free some space on that disk; until then, only delete and extend operations work");
+  }
+
+  /// Starts managing the hosts.
+  void start() {
+    agent.start();
+  }
+
+  /// Waits for running operations to finish.
+  void stop() {
+    agent.stop();
+  }
+
+  /// Flushes the last minute of samples. A full disk does not fail the shutdown.
+  @Override
+  public void close() {
+    try {
+      agent.close();
+    } catch (IOException | RuntimeException e) {
+      LOG.log(Level.WARNING, "cannot save the most recent samples", e);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.lumeo.server.cluster;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.server.JsonLogEncoder;
+import java.io.Closeable;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The log of a cluster's node: lines of text that begin with the local time, on standard error
+/// and, if the node has a `log_dir`, in a file there. Thread-safe.
+public final class ClusterNodeLog implements Closeable {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS").withZone(ZoneId.systemDefault());
+
+  /// Characters that could forge a log line or control a terminal.
+  private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
+
+  private static final AtomicReference<Optional<ClusterNodeLog>> CURRENT =
+      new AtomicReference<>(Optional.empty());
+
+  private final @Nullable Path file;
+
+  /// A stream and not a channel, which one interrupted thread would close for all.
+  private OutputStream out = OutputStream.nullOutputStream();
+
+  private ClusterNodeLog(@Nullable Path file) {
+    this.file = file;
+  }
+
+  /// Takes the log of this process until it is closed.
+  static ClusterNodeLog begin(NodeConfiguration node) throws IOException {
+    var directory = node.logDirectory();
+    var log =
+        new ClusterNodeLog(
+            directory == null
+                ? null
+                : Files.createDirectories(directory).resolve(node.id() + ".log"));
+    log.open();
+    CURRENT.set(Optional.of(log));
+    return log;
+  }
+
+  public static Optional<ClusterNodeLog> current() {
+    return CURRENT.get();
+  }
+
+  public void write(ILoggingEvent event) {
+    var logger = event.getLoggerName();
+    var text =
+        new StringBuilder(
+            line(
+                event.getInstant(),
+                JsonLogEncoder.level(event.getLevel()),
+                logger.substring(logger.lastIndexOf('.') + 1)
+                    + ": "
+                    + event.getFormattedMessage()));
+    var thrown = event.getThrowableProxy();
+    if (thrown != null) {
+      ThrowableProxyUtil.asString(thrown)
+          .lines()
+          .forEach(line -> text.append("    ").append(safe(line.strip())).append('\n'));
+    }
+    var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    System.err.write(bytes, 0, bytes.length);
+    append(bytes);
+  }
+
+  /// Adds a line to the file that standard error gets in another way.
+  void toFile(String level, String message) {
+    append(line(Instant.now(), level, message).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// Switches to a new file if the old one was renamed. Lines go to the old file until the new one
+  /// is open.
+  void reopen() {
+    try {
+      open();
+    } catch (IOException e) {
+      System.err.print(line(Instant.now(), "error", "cannot reopen the log: " + e.getMessage()));
+    }
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    CURRENT.set(Optional.empty());
+    out.close();
+  }
+
+  private synchronized void open() throws IOException {
+    if (file != null) {
+      var before = out;
+      out = new FileOutputStream(file.toFile(), true);
+      before.close();
+    }
+  }
+
+  private synchronized void append(byte[] lines) {
+    try {
+      out.write(lines);
+    } catch (IOException _) {
+      return; // as on a full disk: standard error has the lines too
+    }
+  }
+
+  private static String line(Instant time, String level, String message) {
+    return TIME.format(time) + " " + level + " " + safe(message) + "\n";
+  }
+
+  private static String safe(String text) {
+    return UNSAFE.matcher(text).replaceAll(" ");
+  }
+}

@@ -1,0 +1,341 @@
+package io.lumeo.cluster.files;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
+import io.lumeo.cluster.files.RecoveredFile.State;
+import io.lumeo.cluster.files.FileSpanHeaderScanner.LocatedHeader;
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.status.MasterRestoreReport;
+import io.lumeo.common.ProgressMonitor;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Recovers files that restored masters do not know or cannot locate, using the span headers in the
+/// segments. It only reads the segments and uploads the files again, so it is safe to repeat.
+public final class ClusterFileRecovery {
+  /// Recovery options.
+  ///
+  /// @param directory the prefix for recovered files, ending with a slash
+  /// @param inPlace whether to use a file's original path instead, unless a newer file is there
+  /// @param dryRun whether to read and verify the files without storing them
+  public record Options(String directory, boolean inPlace, boolean dryRun) {}
+
+  /// The outcome of a recovery.
+  ///
+  /// @param files sorted by path
+  /// @param segments the entries of the restore report that are known to be file segments
+  /// @param problems errors that may have hidden files
+  public record Result(List<RecoveredFile> files, List<String> segments, List<String> problems) {
+    /// Whether all files in the segments were recovered.
+    public boolean isComplete() {
+      return problems.isEmpty() && files.stream().noneMatch(it -> it.state() == State.LOST);
+    }
+  }
+
+  /// One version of a path, or one multipart upload.
+  private record Version(List<LocatedHeader> parts) {
+    UploadedFileOrPart name() {
+      return parts.getFirst().header().name();
+    }
+
+    boolean isMultipart() {
+      return name().upload() != 0;
+    }
+
+    Instant at() {
+      return parts.stream()
+          .map(it -> it.header().at())
+          .max(Comparator.naturalOrder())
+          .orElseThrow();
+    }
+
+    long sizeBytes() {
+      return parts.stream().mapToLong(it -> it.header().fileBytes()).sum();
+    }
+
+    String etag() {
+      var etags = parts.stream().map(it -> it.header().etag()).toList();
+      return isMultipart() ? EtagCalculator.multipart(etags) : etags.getFirst();
+    }
+  }
+
+  private record Key(String path, long upload, String etag) {
+    static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::path).thenComparingLong(Key::upload).thenComparing(Key::etag);
+  }
+
+  private final ClusterAdminClient admin;
+  private final ClusterFileStore files;
+  private final Options options;
+  private final MasterRestoreReport report;
+
+  private ClusterFileRecovery(ClusterAdminClient admin, ClusterFileStore files, Options options)
+      throws IOException {
+    this.admin = admin;
+    this.files = files;
+    this.options = options;
+    report = admin.call(new ClusterAdminRequest.Restore(List.of()));
+  }
+
+  /// Scans all candidate segments, which takes as long as downloading them.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
+  public static Result run(ClusterAdminClient admin, Options options, ProgressMonitor progress)
+      throws IOException {
+    try (var files = ClusterFileStore.open(admin)) {
+      return new ClusterFileRecovery(admin, files, options).run(progress);
+    }
+  }
+
+  private Result run(ProgressMonitor progress) throws IOException {
+    var problems = new ArrayList<String>();
+    var all = OrphanSegmentFinder.find(admin, report, problems);
+    var scan = new FileSpanHeaderScanner(files.geometry(), files::read);
+    problems.addAll(scanAll(all, scan, progress));
+    var spans = new OrphanFileDataReader(admin, files, all, scan);
+    var versions = versions(scan.headers());
+    var done = new ArrayList<RecoveredFile>();
+    var saved = new HashSet<String>();
+    for (var pathVersions : latestFirstByPath(versions)) {
+      for (var version : pathVersions) {
+        progress.report("recover the files", done.size(), versions.size());
+        done.add(recover(version, pathVersions, spans));
+        if (done.getLast().state() != State.LOST) {
+          saved.add(version.etag());
+        }
+      }
+    }
+    done.addAll(stillMissing(saved));
+    done.sort(Comparator.comparing(RecoveredFile::path));
+    if (report.missingFiles().size() >= MasterRestoreReport.MAX_MISSING_FILES) {
+      problems.add("the restore report is truncated, so more files from the backup may be missing");
+    }
+    var segments = new TreeSet<>(report.heldSegments());
+    scan.headers().forEach(located -> segments.add(located.location().orphan().id()));
+    segments.addAll(spans.used());
+    return new Result(done, List.copyOf(segments), problems);
+  }
+
+  private static List<String> scanAll(
+      List<OrphanSegment> all, FileSpanHeaderScanner scan, ProgressMonitor progress)
+      throws IOException {
+    var problems = new ArrayList<String>();
+    int done = 0;
+    for (var lost : all) {
+      progress.report("read the segments", done++, all.size());
+      try {
+        scan.scan(lost);
+      } catch (ClusterException e) {
+        problems.add("cannot read all of %s: %s".formatted(lost.id(), e.getMessage()));
+      }
+    }
+    return problems;
+  }
+
+  /// Keeps the latest of equal headers; the others belong to earlier write attempts.
+  private static List<Version> versions(Collection<LocatedHeader> headers) {
+    var uploads = new TreeMap<Key, TreeMap<Integer, LocatedHeader>>(Key.ORDER);
+    for (var located : headers) {
+      var name = located.header().name();
+      uploads
+          .computeIfAbsent(
+              new Key(
+                  name.path(), name.upload(), name.upload() == 0 ? located.header().etag() : ""),
+              _ -> new TreeMap<>())
+          .merge(
+              Math.max(0, name.part()),
+              located,
+              (one, other) -> one.header().at().isAfter(other.header().at()) ? one : other);
+    }
+    return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
+  }
+
+  /// Multipart uploads sort last, because they are never recovered in place.
+  private static Collection<List<Version>> latestFirstByPath(List<Version> versions) {
+    return versions.stream()
+        .sorted(
+            Comparator.comparing(Version::isMultipart)
+                .thenComparing(Version::at, Comparator.reverseOrder()))
+        .collect(groupingBy(it -> it.name().path(), TreeMap::new, toList()))
+        .values();
+  }
+
+  /// Compaction may have moved their data, without named headers, into segments that will be
+  /// discarded.
+  ///
+  /// @param saved the ETags of all recovered files
+  private List<RecoveredFile> stillMissing(Set<String> saved) throws IOException {
+    var lost = new ArrayList<RecoveredFile>();
+    for (var path : report.missingFiles()) {
+      var file = files.head(path).orElse(null);
+      if (file != null
+          && !file.deleteMarker()
+          && isFromBackup(file)
+          && !saved.contains(file.etag())) {
+        var problem =
+            "the file's data was not found in any segment; if the file was deleted after"
+                + " the backup, delete it again";
+        lost.add(
+            new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
+      }
+    }
+    return lost;
+  }
+
+  /// A later upload may have been refused, so earlier ones are kept too, and so is what it
+  /// replaces.
+  ///
+  /// @param pathVersions all of its path, the latest first
+  private RecoveredFile recover(Version version, List<Version> pathVersions, OrphanFileDataReader spans)
+      throws IOException {
+    var path = version.name().path();
+    var existing = files.head(path);
+    if (existing.isPresent()
+        && existing.get().etag().equals(version.etag())
+        && isReadable(existing.get())) {
+      return result(version, State.PRESENT, path, "");
+    }
+    boolean isLatest = !version.isMultipart() && version.equals(pathVersions.getFirst());
+    var target = isLatest ? options.directory() + path : alternatePath(version);
+    try {
+      if (options.inPlace() && isLatest && mayReplace(version, existing)) {
+        return replace(existing, pathVersions, spans);
+      }
+      if (files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
+        return result(version, State.PRESENT, target, "");
+      }
+      store(version, spans, target, new FilePrecondition.Absent());
+      return result(version, version.isMultipart() ? State.JOINED : State.RECOVERED, target, "");
+    } catch (ClusterException e) {
+      if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
+        throw e;
+      }
+      return result(version, State.LOST, "", String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// Puts the first of `pathVersions` at its own path.
+  private RecoveredFile replace(
+      Optional<FileVersion> existing, List<Version> pathVersions, OrphanFileDataReader spans)
+      throws IOException {
+    var version = pathVersions.getFirst();
+    var path = version.name().path();
+    var others = new LinkedHashSet<String>();
+    pathVersions.stream().skip(1).map(this::alternatePath).forEach(others::add);
+    var old = existing.filter(it -> !it.deleteMarker() && !it.etag().equals(version.etag()));
+    if (old.isPresent()) {
+      others.add(preserve(old.get()));
+    }
+    store(version, spans, path, unchanged(existing));
+    return result(
+        version,
+        others.isEmpty() ? State.RECOVERED : State.CONTESTED,
+        path,
+        String.join(", ", others));
+  }
+
+  /// Copies the metadata of a file that is about to be replaced, and returns the new path. Skips a
+  /// file whose data is lost, but not one that is temporarily unavailable.
+  private String preserve(FileVersion old) throws IOException {
+    if (isMissing(old)) {
+      return "the backed-up version, which is missing";
+    }
+    var target = earlierVersionPath(old.etag(), old.path());
+    if (!options.dryRun()
+        && files.head(target).filter(it -> it.etag().equals(old.etag())).isEmpty()) {
+      files.copy(old.id(), target, null, new FilePrecondition.Absent());
+    }
+    return target;
+  }
+
+  private String alternatePath(Version version) {
+    var name = version.name();
+    return version.isMultipart()
+        ? "%supload-%d/%s".formatted(options.directory(), name.upload(), name.path())
+        : earlierVersionPath(version.etag(), name.path());
+  }
+
+  private String earlierVersionPath(String etag, String path) {
+    return "%searlier-%s/%s".formatted(options.directory(), etag, path);
+  }
+
+  private void store(
+      Version version, OrphanFileDataReader spans, String target, FilePrecondition precondition)
+      throws IOException {
+    if (version.isMultipart()
+        && version.parts().getLast().header().name().part() != version.parts().size()) {
+      throw new ClusterException(Code.NOT_FOUND, "parts of its upload are missing");
+    }
+    var bytes = spans.read(version.parts());
+    try (var in = version.isMultipart() ? bytes : EtagCalculator.verifying(version.etag(), bytes)) {
+      if (options.dryRun()) {
+        in.transferTo(OutputStream.nullOutputStream());
+      } else {
+        files.put(target, in, version.sizeBytes(), version.name().metadata(), precondition);
+      }
+    }
+  }
+
+  private boolean isReadable(FileVersion file) throws IOException {
+    return !isMissing(file)
+        && admin.call(new ClusterFileRequest.GetHealth(file.id())).state() != ClusterFileHealth.State.UNAVAILABLE;
+  }
+
+  private boolean isMissing(FileVersion file) {
+    return report.missingFiles().contains(file.path()) && isFromBackup(file);
+  }
+
+  private boolean isFromBackup(FileVersion file) {
+    var restoredAt = report.finishedAt();
+    return restoredAt == null || file.modifiedAt().isBefore(restoredAt);
+  }
+
+  /// A moved file may have lost its name before the backup, and no upload is later than the
+  /// restore.
+  private boolean mayReplace(Version version, Optional<FileVersion> existing) {
+    var restoredAt = report.finishedAt();
+    if (version.name().isMoved() || restoredAt == null || version.at().isAfter(restoredAt)) {
+      return existing.filter(it -> it.etag().equals(version.etag())).isPresent();
+    }
+    return existing.stream()
+        .allMatch(it -> it.etag().equals(version.etag()) || it.modifiedAt().isBefore(version.at()));
+  }
+
+  /// Joined parts have another etag than their upload would have had.
+  private static boolean isCopy(FileVersion file, Version version) {
+    return file.sizeBytes() == version.sizeBytes()
+        && (version.isMultipart() || file.etag().equals(version.etag()));
+  }
+
+  private static FilePrecondition unchanged(Optional<FileVersion> existing) {
+    return existing
+        .filter(file -> !file.deleteMarker())
+        .<FilePrecondition>map(file -> new FilePrecondition.HasEtag(file.etag()))
+        .orElseGet(FilePrecondition.Absent::new);
+  }
+
+  private static RecoveredFile result(Version version, State state, String target, String problem) {
+    return new RecoveredFile(
+        version.name().path(), version.sizeBytes(), version.at(), state, target, problem);
+  }
+}

@@ -1,0 +1,163 @@
+package io.lumeo.cluster.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ReplicaLocation;
+import io.lumeo.problem.RemedyAction;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/// Reads committed segment data from the datanodes, without a lease.
+///
+/// The data is immutable and was flushed on every replica of the generation named by the masters. A
+/// datanode rejects the read if its replica is older or incomplete, and all data is verified
+/// against the upload checksum.
+final class FileSegmentReader {
+  private static final String UPLOAD_MISMATCH = "data does not match the upload checksum";
+
+  /// Used when no datanode has a replica.
+  private static final String DATA_LOST_HINT =
+      ("the data is gone, possibly because the file was deleted or moved after the backup"
+              + " that the masters were restored from; see %s")
+          .formatted(RemedyAction.SHOW_RESTORE.of().command());
+
+  private final FileClientContext context;
+  private final ErasureCodedSegmentReader erasureReader;
+
+  /// When each datanode was last unreachable. It is then tried last for a while.
+  private final Map<String, Long> unreachableNanos = new HashMap<>();
+
+  FileSegmentReader(FileClientContext context) {
+    this.context = context;
+    this.erasureReader = new ErasureCodedSegmentReader(context);
+  }
+
+  /// Reads verified data from the first intact replica. Fails with `DAMAGED` if all replicas are
+  /// corrupt, and otherwise with `FAILED`, in which case the segment may have moved.
+  CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk) {
+    var stripe = chunk.segment().stripe();
+    return stripe == null
+        ? read(chunk, readOrder(chunk), new ArrayList<>(), true)
+        : erasureReader.read(chunk, stripe);
+  }
+
+  /// Reads every replica or fragment.
+  CompletableFuture<List<DamagedFileRange>> check(ChecksummedFileChunk chunk) {
+    var stripe = chunk.segment().stripe();
+    if (stripe != null) {
+      return erasureReader.check(chunk, stripe);
+    }
+    var defects = new ArrayList<DamagedFileRange>();
+    var replicas = chunk.segment().slot().current();
+    int wanted = chunk.segment().redundancy().replicas();
+    if (replicas.size() < wanted) {
+      defects.add(
+          DamagedFileRange.of(
+              chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+    }
+    var reads = new ArrayList<CompletableFuture<Boolean>>();
+    for (var replica : replicas) {
+      reads.add(
+          FileClientContext.recover(
+              read(chunk, replica).thenApply(_ -> false),
+              failure -> completedFuture(defects.add(toDefect(chunk, replica, failure)))));
+    }
+    return FileClientContext.all(reads).thenApply(_ -> defects);
+  }
+
+  private CompletableFuture<MemorySegment> read(
+      ChecksummedFileChunk chunk, List<ReplicaLocation> rest, List<DamagedFileRange> defects, boolean gone) {
+    if (rest.isEmpty()) {
+      return failedFuture(unreadable(chunk, defects, gone));
+    }
+    return FileClientContext.recover(
+        read(chunk, rest.getFirst()),
+        failure -> {
+          defects.add(toDefect(chunk, rest.getFirst(), failure));
+          return read(
+              chunk,
+              rest.subList(1, rest.size()),
+              defects,
+              gone && failure.code() == Code.NOT_FOUND);
+        });
+  }
+
+  private CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, ReplicaLocation replica) {
+    var slot = chunk.segment().slot();
+    var request =
+        new DatanodeRequest.Read(
+            slot.pid(),
+            slot.generation(),
+            DatanodeRequest.CLOSED,
+            chunk.offset(),
+            chunk.lengthBytes());
+    var timeout = context.timings().replica().multipliedBy(replica.down() ? 1 : 3);
+    return FileClientContext.recover(
+            context.network().call(replica.address(), request, timeout),
+            failure -> {
+              if (failure.code() == Code.UNREACHABLE) {
+                unreachableNanos.put(replica.node(), context.loop().nanos());
+              }
+              return failedFuture(failure);
+            })
+        .thenCompose(data ->
+            chunk.matches(data.bytes())
+                ? completedFuture(data.bytes())
+                : ClusterException.failure(Code.DAMAGED, UPLOAD_MISMATCH));
+  }
+
+  /// Responsive replicas first, then local ones; ties rotate by extent.
+  private List<ReplicaLocation> readOrder(ChecksummedFileChunk chunk) {
+    long now = context.loop().nanos();
+    unreachableNanos
+        .values()
+        .removeIf(since -> now - since > 2 * context.timings().down().toNanos());
+    var replicas = new ArrayList<>(chunk.segment().slot().current());
+    Collections.rotate(replicas, (int) chunk.segment().slot().pid());
+    replicas.sort(
+        Comparator.comparing(ReplicaLocation::down)
+            .thenComparing(replica -> unreachableNanos.containsKey(replica.node()))
+            .thenComparing(replica -> !replica.host().equals(context.host())));
+    return replicas;
+  }
+
+  private static ClusterException unreadable(
+      ChecksummedFileChunk chunk, List<DamagedFileRange> defects, boolean gone) {
+    boolean damaged = !defects.isEmpty() && defects.stream().allMatch(DamagedFileRange::damaged);
+    return new ClusterException(
+        damaged ? Code.DAMAGED : Code.FAILED,
+        "no replica of segment %d is readable at file offset %d (%s); %s"
+            .formatted(
+                chunk.segment().id(),
+                chunk.position(),
+                defects.stream()
+                    .map(defect -> defect.node() + ": " + defect.problem())
+                    .collect(Collectors.joining("; ")),
+                damaged
+                    ? "upload the file again"
+                    : gone ? DATA_LOST_HINT : "start one of these datanodes"));
+  }
+
+  private static DamagedFileRange toDefect(
+      ChecksummedFileChunk chunk, ReplicaLocation replica, ClusterException failure) {
+    if (UPLOAD_MISMATCH.equals(failure.getMessage())) {
+      return DamagedFileRange.ofSilentDamage(chunk, replica.node(), UPLOAD_MISMATCH);
+    }
+    return DamagedFileRange.of(
+        chunk,
+        replica.node(),
+        failure.code() == Code.DAMAGED,
+        failure.code() == Code.UNREACHABLE ? "no response" : String.valueOf(failure.getMessage()));
+  }
+}

@@ -1,0 +1,217 @@
+package io.lumeo.fuse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.linux.Errno;
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Presents the cluster's flat paths as a directory tree, with lookup, create, delete and rename.
+/// Thread-safe; the kernel checks permissions and file types, and serializes changes to each
+/// directory.
+final class FuseDirectoryTree {
+  private final VersionedFileStore files;
+  private final FuseStreamingUploader uploads;
+  private final InstantSource clock;
+  private final InodeTable nodes = new InodeTable();
+  private final Supplier<Collection<OpenFileHandle>> openFiles;
+
+  /// Creates a tree.
+  ///
+  /// @param prefix the path of the root: empty, or ending with `/`
+  FuseDirectoryTree(
+      VersionedFileStore files,
+      String prefix,
+      FuseStreamingUploader uploads,
+      InstantSource clock,
+      Supplier<Collection<OpenFileHandle>> openFiles) {
+    this.files = files;
+    this.uploads = uploads;
+    this.clock = clock;
+    this.openFiles = openFiles;
+    nodes.register(new DirectoryInode(InodeTable.ROOT, prefix, files, clock.instant()));
+  }
+
+  Inode node(long id) throws FuseException {
+    return nodes.get(id);
+  }
+
+  /// For messages.
+  String nameOf(long id) {
+    return nodes.nameOf(id);
+  }
+
+  void forget(long id, long count) {
+    nodes.forget(id, count);
+  }
+
+  /// A file hides a directory of its name.
+  InodeStat lookup(long parent, String name) throws IOException {
+    var path = path(parent, name);
+    if (nodes.findByPath(path) instanceof FileInode known) {
+      synchronized (known) {
+        if (known.path.equals(path) && known.refresh()) {
+          return register(known);
+        }
+      }
+    }
+    var file = files.head(path).filter(it -> !it.deleteMarker());
+    if (file.isPresent()) {
+      return register(new FileInode(nodes.nextId(), path, file.get(), files, uploads, clock));
+    }
+    var first = firstIn(path + "/", 1);
+    if (first.isEmpty()) {
+      throw new FuseException(Errno.ENOENT);
+    }
+    return register(directory(path + "/", first.getFirst()));
+  }
+
+  /// Nothing is stored until its writer commits.
+  OpenFileHandle create(
+      long parent, String name, int permissions, boolean exclusive, ProcessInspector processes)
+      throws FuseException {
+    var node = new FileInode(nodes.nextId(), path(parent, name), null, files, uploads, clock);
+    var writer = new OpenFileHandle(node, processes);
+    node.create(writer, permissions, exclusive);
+    nodes.register(node);
+    return writer;
+  }
+
+  InodeStat createDirectory(long parent, String name, int permissions) throws IOException {
+    var path = checkLength(path(parent, name) + "/");
+    var metadata = new InodeAttributes(permissions, clock.instant()).mergeInto(Map.of());
+    try {
+      var empty = InputStream.nullInputStream();
+      return register(
+          directory(path, files.put(path, empty, 0, metadata, new FilePrecondition.Absent())));
+    } catch (ClusterException e) {
+      throw e.code() == Code.STALE ? new FuseException(Errno.EEXIST) : e;
+    }
+  }
+
+  void delete(long parent, String name) throws IOException {
+    var path = path(parent, name);
+    ensureMarker(parent);
+    applyAndUnlink(nodes.findByPath(path), () -> files.delete(path, FilePrecondition.NONE));
+    nodes.unlink(path);
+  }
+
+  void deleteDirectory(long parent, String name) throws IOException {
+    var path = path(parent, name) + "/";
+    if (!beingWritten(path).isEmpty()
+        || firstIn(path, 2).stream().anyMatch(file -> !file.path().equals(path))) {
+      throw new FuseException(Errno.ENOTEMPTY);
+    }
+    ensureMarker(parent);
+    files.delete(path, FilePrecondition.NONE);
+    nodes.unlink(path);
+  }
+
+  /// Renaming a directory fails with `EXDEV`, so `mv` moves its files one by one.
+  void rename(long parent, String name, long newParent, String newName, boolean replace)
+      throws IOException {
+    var from = path(parent, name);
+    var to = path(newParent, newName);
+    if (!(nodes.findByPath(from) instanceof FileInode file)) {
+      throw new FuseException(Errno.EXDEV);
+    }
+    if (parent != newParent) {
+      ensureMarker(parent);
+    }
+    var replaced = nodes.findByPath(to);
+    var precondition = replace ? FilePrecondition.NONE : new FilePrecondition.Absent();
+    try {
+      applyAndUnlink(file.equals(replaced) ? null : replaced, () -> file.move(to, precondition));
+    } catch (ClusterException e) {
+      throw e.code() == Code.STALE ? new FuseException(Errno.EEXIST) : e;
+    }
+    nodes.onMoved(file, from);
+  }
+
+  FuseDirectoryCursor list(long directory) throws FuseException {
+    var prefix = nodes.get(directory).path;
+    return new FuseDirectoryCursor(files, prefix, () -> beingWritten(prefix));
+  }
+
+  private InodeStat register(Inode node) throws FuseException {
+    var status = node.status();
+    nodes.register(node);
+    return status;
+  }
+
+  private DirectoryInode directory(String path, FileVersion firstFile) {
+    var directory =
+        nodes.findByPath(path) instanceof DirectoryInode known
+            ? known
+            : new DirectoryInode(nodes.nextId(), path, files, clock.instant());
+    directory.setMarker(firstFile.path().equals(path) ? firstFile : null);
+    return directory;
+  }
+
+  private void ensureMarker(long directory) throws IOException {
+    if (nodes.get(directory) instanceof DirectoryInode parent) {
+      parent.ensureMarker();
+    }
+  }
+
+  private interface PathUpdate {
+    void apply() throws IOException;
+  }
+
+  /// Holds the inode's lock, because a concurrent commit would undo the change.
+  private static void applyAndUnlink(@Nullable Inode old, PathUpdate change) throws IOException {
+    if (old instanceof FileInode file) {
+      synchronized (file) {
+        change.apply();
+        file.unlink();
+      }
+    } else {
+      change.apply();
+    }
+  }
+
+  private List<FileVersion> firstIn(String prefix, int count) throws IOException {
+    return files.list(new FileListingQuery(FileListingQuery.Scope.CURRENT, prefix, "", "", 0, count)).files();
+  }
+
+  private Set<String> beingWritten(String prefix) {
+    var names = new HashSet<String>();
+    for (var open : openFiles.get()) {
+      var path = open.node.path;
+      if (open.node.isBeingWritten()
+          && path.startsWith(prefix)
+          && path.indexOf('/', prefix.length()) < 0) {
+        names.add(path.substring(prefix.length()));
+      }
+    }
+    return names;
+  }
+
+  private String path(long parent, String name) throws FuseException {
+    if (name.getBytes(UTF_8).length > FuseDirectoryCursor.MAX_NAME_BYTES) {
+      throw new FuseException(Errno.ENAMETOOLONG);
+    }
+    return checkLength(nodes.get(parent).path + name);
+  }
+
+  private static String checkLength(String path) throws FuseException {
+    if (path.getBytes(UTF_8).length > FileVersion.MAX_PATH_BYTES) {
+      throw new FuseException(Errno.ENAMETOOLONG);
+    }
+    return path;
+  }
+}

@@ -1,0 +1,73 @@
+package io.lumeo.cluster.master;
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.ReplicaReportSet;
+import io.lumeo.cluster.metadata.MasterRestoreReconciler;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// A snapshot of the masters' state from which they can be restored. Immutable.
+public final class MasterMetadataBackup {
+  private final ExtentGeometry geometry;
+  private final byte[] image;
+  private final @Nullable List<EnrolledPeer> revoked;
+
+  /// The working disks of each datanode at the time of the backup.
+  private final Map<String, List<String>> disks = new TreeMap<>();
+
+  /// Verifies and wraps a snapshot.
+  ///
+  /// @param image the bytes returned by [ClusterAdminRequest.Backup]
+  /// @param revoked the revocations known to this master, which may be newer than the backup; null
+  ///   if the cluster has a new CA, to which old revocations do not apply
+  /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
+  ///   format or geometry
+  public MasterMetadataBackup(ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
+      throws IOException {
+    this.revoked = revoked;
+    this.geometry = geometry;
+    this.image = image.clone();
+    var state = new ClusterState(geometry);
+    state.load(new ByteArrayInputStream(image));
+    state.nodes().forEach(node -> disks.put(node.id(), workingDisks(node.status())));
+  }
+
+  public Set<String> datanodes() {
+    return disks.keySet();
+  }
+
+  /// Returns the disks that have failed, or that worked at the time of the backup and are now
+  /// missing.
+  public Set<String> absentDisks(DatanodeStatus status) {
+    var absent = new TreeSet<>(disks.getOrDefault(status.node(), List.of()));
+    status.disks().forEach(disk -> absent.add(disk.name()));
+    workingDisks(status).forEach(absent::remove);
+    return absent;
+  }
+
+  /// Reconciles the backup with the datanodes' reports; see [MasterRestoreReconciler#reconcile].
+  ///
+  /// @throws IOException if the snapshot cannot be loaded
+  public byte[] reconcile(ReplicaReportSet reportSet, int randomOffset, Instant at)
+      throws IOException {
+    reportSet.setRevoked(revoked);
+    return MasterRestoreReconciler.reconcile(geometry, image, reportSet, randomOffset, at);
+  }
+
+  private static List<String> workingDisks(DatanodeStatus status) {
+    return status.disks().stream()
+        .filter(disk -> disk.failure() == null)
+        .map(DatanodeStatus.DiskStatus::name)
+        .toList();
+  }
+}

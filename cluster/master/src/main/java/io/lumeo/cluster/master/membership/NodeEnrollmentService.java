@@ -1,0 +1,54 @@
+package io.lumeo.cluster.master.membership;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.status.EnrolledPeer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Authorizes the issuing and revocation of certificates.
+public record NodeEnrollmentService(LeaderTermContext term) {
+  /// Redeems a token. Callers are unauthenticated, so an invalid token must not reach the log. It
+  /// is checked again afterwards, because a revocation may have been applied right after it.
+  public CompletableFuture<EnrolledPeer> redeem(ClusterMetadataCommand.RedeemToken command) {
+    return check(command).thenCompose(_ -> term.commit(command)).thenCompose(_ -> check(command));
+  }
+
+  public CompletableFuture<ClusterAdminRequest.EnrolledPeerList> revoke(PeerIdentity peer) {
+    if (peer.role() == PeerIdentity.Role.MASTER
+        && members().stream().anyMatch(member -> member.node().equals(peer.id()))) {
+      return ClusterException.failure(
+          ClusterException.Code.REFUSED,
+          ("master %s is still a member; remove it from the cluster, which also revokes its"
+                  + " certificate")
+              .formatted(peer.id()));
+    }
+    return term.commit(new ClusterMetadataCommand.RevokePeer(peer)).thenApply(_ -> list(-1));
+  }
+
+  public ClusterAdminRequest.EnrolledPeerList list(long knownRevocations) {
+    var all = term.state().enrolledPeers();
+    return new ClusterAdminRequest.EnrolledPeerList(
+        EnrolledPeer.digest(all) == knownRevocations ? List.of() : all,
+        members().stream().map(ReplicatedLog.RaftMember::address).toList());
+  }
+
+  private CompletableFuture<EnrolledPeer> check(ClusterMetadataCommand.RedeemToken command) {
+    try {
+      return completedFuture(new EnrolledPeer(command.node(), term.state().checkToken(command)));
+    } catch (ClusterException refusal) {
+      return failedFuture(refusal);
+    }
+  }
+
+  private List<ReplicatedLog.RaftMember> members() {
+    return term.log().status().members();
+  }
+}

@@ -1,9 +1,0 @@
-package io.lumeo.cluster.metadata;
-
-/// The provisioning type of an extent, in increasing order of reservation.
-public enum ExtentProvisioning {
-  THIN,
-  THICK,
-  /// Thick, and in the performance tier.
-  PINNED
-}

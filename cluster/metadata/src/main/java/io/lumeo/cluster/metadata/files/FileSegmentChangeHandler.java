@@ -1,0 +1,131 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
+import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
+
+/// Validates and applies changes to segments. The lease on a segment's volume fences data writes,
+/// and the lease epoch fences metadata commits.
+final class FileSegmentChangeHandler {
+  private static final int MAX_REPLICAS = 3;
+
+  private final ClusterMetadataTables tables;
+  private final FileMetadataTables files;
+  private final Instant at;
+
+  FileSegmentChangeHandler(ClusterMetadataTables tables, Instant at) {
+    this.tables = tables;
+    this.files = tables.files;
+    this.at = at;
+  }
+
+  static void validate(RedundancyPolicy redundancy) throws ClusterException {
+    if (redundancy.replicas() < 1 || redundancy.replicas() > MAX_REPLICAS) {
+      throw new ClusterException(
+          Code.INVALID,
+          "invalid replica count %d for files: must be between 1 and %d"
+              .formatted(redundancy.replicas(), MAX_REPLICAS));
+    }
+    if (redundancy.erasureCoding() != null) {
+      StripeCommandHandler.validateScheme(
+          redundancy.erasureCoding().data(), redundancy.erasureCoding().parity());
+    }
+  }
+
+  void create(RedundancyPolicy redundancy) throws ClusterException {
+    validate(redundancy);
+    var segment = new FileSegmentRow(tables.nextCommandIndex(), redundancy, at);
+    var options = new ClusterVolumeChange.Options(redundancy.replicas(), 1, false, null, false);
+    var name = segment.volume();
+    change(
+        new ClusterVolumeChange.Create(
+            name, name, tables.geometry.extentBytes(), options, new TreeSet<>()));
+    files.index(segment);
+  }
+
+  void seal(long id) throws ClusterException {
+    var segment = segment(id);
+    if (segment.sealedAt == null) {
+      change(
+          new ClusterVolumeChange.Update(segment.volume(), null, List.of(), List.of(), null, true));
+      segment.sealedAt = at;
+      files.index(segment);
+    }
+  }
+
+  void move(ClusterFileChange.MoveSpan change) throws ClusterException {
+    var span = segment(change.segment()).spanAt(change.offset());
+    if (span == null) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "segment %d no longer has a span at offset %d"
+              .formatted(change.segment(), change.offset()));
+    }
+    var copy = validateSpan(change.written());
+    if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
+      throw new ClusterException(
+          Code.DAMAGED, "a span of segment %d differs from its copy".formatted(change.segment()));
+    }
+    files.move(span, copy.segment, copy.offset);
+    copy.segment.writtenAt = at;
+  }
+
+  void drop(long id) throws ClusterException {
+    var segment = segment(id);
+    if (!segment.spans.isEmpty()) {
+      throw new ClusterException(Code.BUSY, "segment %d still contains file data".formatted(id));
+    }
+    change(new ClusterVolumeChange.Delete(segment.volume()));
+    files.remove(segment);
+  }
+
+  /// Validates a span and returns its row. The state is unchanged until the row is referenced.
+  FileSpanRow validateSpan(ClusterFileChange.WrittenSpan written) throws ClusterException {
+    var span = written.span();
+    var segment = files.segments.get(span.segment());
+    if (segment == null
+        || segment.sealedAt != null
+        || written.epoch() == 0
+        || tables.volume(segment.volume()).resumableEpoch != written.epoch()) {
+      throw new ClusterException(
+          Code.LEASE_LOST,
+          "segment %d was sealed or taken over by another writer; write the data again"
+              .formatted(span.segment()));
+    }
+    var geometry = tables.geometry;
+    int next = segment.indexAt(span.offset());
+    long limit =
+        next < segment.spans.size() ? segment.spans.get(next).offset : geometry.extentBytes();
+    if (span.offset() < 0
+        || span.lengthBytes() < 1
+        || span.lengthBytes() > Math.min(FileSpan.maxBytes(geometry), limit - span.offset())
+        || span.checksums().size()
+            != Math.ceilDiv(span.lengthBytes(), FileSpan.chunkBytes(geometry))) {
+      throw new ClusterException(Code.INVALID, span + " does not fit its segment");
+    }
+    var checksums = span.checksums().stream().mapToInt(Integer::intValue).toArray();
+    return new FileSpanRow(segment, span.offset(), span.lengthBytes(), checksums);
+  }
+
+  private FileSegmentRow segment(long id) throws ClusterException {
+    var segment = files.segments.get(id);
+    if (segment == null) {
+      throw new ClusterException(Code.NOT_FOUND, "segment %d has been deleted".formatted(id));
+    }
+    return segment;
+  }
+
+  private void change(ClusterVolumeChange change) throws ClusterException {
+    VolumeChangeHandler.commit(tables, change, at);
+  }
+}

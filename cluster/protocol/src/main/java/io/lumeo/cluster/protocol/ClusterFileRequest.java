@@ -1,0 +1,138 @@
+package io.lumeo.cluster.protocol;
+
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileSegment;
+import io.lumeo.cluster.protocol.files.FileSpan;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// A metadata request from a file client to the leader. Requests never contain file data. Only a
+/// master that has confirmed its leadership answers queries, unless `stale` is set: then any master
+/// answers, and marks the reply as possibly stale.
+public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequest<R> {
+  /// Applies a change.
+  ///
+  /// @param id a random idempotency key; a retry has no effect and gets the same reply
+  record ApplyChange(long id, ClusterFileChange change) implements ClusterFileRequest<ChangeReply> {}
+
+  /// The reply to a [ApplyChange].
+  ///
+  /// @param id the id of the created object
+  /// @param version the version with this id, if the object is a version and still exists
+  record ChangeReply(long id, Instant at, @Nullable FileVersion version) {}
+
+  // Queries
+
+  record Head(String path) implements ClusterFileRequest<VersionReply> {}
+
+  record GetVersion(long id, boolean stale) implements ClusterFileRequest<VersionReply> {}
+
+  record VersionReply(@Nullable FileVersion version, boolean stale) {}
+
+  record ListFiles(FileListingQuery query, boolean stale) implements ClusterFileRequest<FileListingPage> {}
+
+  /// Lists a page of a version's spans, starting with the one that contains `position`. A leader
+  /// that knows the version replies without confirming its leadership, so the locations may be
+  /// stale.
+  record LocateSpans(long version, long position) implements ClusterFileRequest<SpanPage> {}
+
+  /// A page of spans and their segments.
+  ///
+  /// @param position the file offset of the first span
+  record SpanPage(long position, List<FileSpan> spans, List<FileSegment> segments) {}
+
+  /// Returns a multipart upload and a page of its parts.
+  record GetUpload(long id, int afterPart) implements ClusterFileRequest<UploadPartPage> {}
+
+  record UploadPartPage(@Nullable MultipartUpload upload, List<MultipartUpload.Part> parts) {}
+
+  record ListUploads(String prefix, String afterPath, long afterId, int limit)
+      implements ClusterFileRequest<UploadPage> {}
+
+  record UploadPage(List<MultipartUpload> uploads) {}
+
+  record ListRules() implements ClusterFileRequest<RuleList> {}
+
+  record RuleList(List<DirectoryStorageRule> rules) {}
+
+  record GetProperty(String key) implements ClusterFileRequest<PropertyValue> {}
+
+  record PropertyValue(@Nullable String value) {}
+
+  /// Lists a page of the properties whose keys begin with `prefix`, starting at key `from`.
+  record ListProperties(String prefix, String from, int limit)
+      implements ClusterFileRequest<PropertyPage> {}
+
+  /// The reply to a [ListProperties].
+  ///
+  /// @param next the first key of the next page, or null
+  record PropertyPage(SortedMap<String, String> values, @Nullable String next) {}
+
+  record GetTotals() implements ClusterFileRequest<ClusterFileStats> {}
+
+  // Health and erasure coding
+
+  record GetHealth(long version) implements ClusterFileRequest<ClusterFileHealth> {}
+
+  /// Lists the unhealthy versions among the next few thousand after `afterId`.
+  record ListUnhealthyFiles(long afterId) implements ClusterFileRequest<UnhealthyFilePage> {}
+
+  /// The reply to a [ListUnhealthyFiles].
+  ///
+  /// @param next the id after which the next page begins; 0 after the last
+  record UnhealthyFilePage(List<ClusterFileHealth> files, long next) {}
+
+  record GetErasureCodingStatus() implements ClusterFileRequest<ErasureCodingStatus> {}
+
+  /// Seals idle segments that are to be erasure-coded, even if they are not full.
+  record SealForEncoding() implements ClusterFileRequest<Ack> {}
+
+  /// Verifies every block of a fragment and reconstructs the damaged ones. Fails with `BUSY` if no
+  /// replica responds; background repair then rebuilds the fragment.
+  record RepairFragment(long pid) implements ClusterFileRequest<RepairFragmentReply> {}
+
+  /// The reply to a [RepairFragment].
+  ///
+  /// @param computedBytes the bytes reconstructed; 0 if the fragment was intact
+  record RepairFragmentReply(String node, long computedBytes) {}
+
+  // Writing
+
+  /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
+  /// volume.
+  record AllocateSegment(RedundancyPolicy redundancy, List<Long> avoid)
+      implements ClusterFileRequest<SegmentAssignment> {}
+
+  /// The id of a segment, or 0 for none.
+  record SegmentAssignment(long segment) {}
+
+  /// Sent after attaching the segment's volume. From then on, only this writer advances the
+  /// segment's end.
+  record BeginAppend(long segment) implements ClusterFileRequest<FileSegment> {}
+
+  /// Keeps pending uploads alive.
+  record RenewPendingUploads(List<Long> pendingUploads) implements ClusterFileRequest<Ack> {}
+
+  // Garbage collection
+
+  /// Runs garbage collection now: purges expired versions, seals sparse segments and deletes empty
+  /// ones.
+  record Collect() implements ClusterFileRequest<ClusterFileStats> {}
+
+  /// Claims a sealed segment that is mostly garbage and is not being compacted.
+  record ClaimSparseSegment() implements ClusterFileRequest<SegmentAssignment> {}
+
+  /// Lists a page of a segment's spans; empty if the segment was deleted.
+  record ListSpans(long segment, int fromOffset) implements ClusterFileRequest<SpanPage> {}
+}

@@ -1,0 +1,119 @@
+package io.lumeo.cluster.protocol.files;
+
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// A change to a cluster's files. The id of a created object is the command index of its change.
+/// The masters' log stores these records as JSON, so their names and components must not change.
+public sealed interface ClusterFileChange {
+  /// A span whose data is flushed. If its segment has since been sealed or reattached, it is
+  /// rejected with `LEASE_LOST` and must be rewritten elsewhere.
+  ///
+  /// @param epoch the first epoch of the attachment that wrote it
+  record WrittenSpan(FileSpan span, long epoch) {}
+
+  /// The data of a file or part: the spans of a pending upload, which is consumed, plus a final
+  /// span.
+  ///
+  /// @param pendingSpans the expected number of spans in the pending upload; 0 if there is none
+  record UploadContent(
+      long pendingUpload, int pendingSpans, @Nullable WrittenSpan last, String etag) {}
+
+  // Files
+
+  /// Adds a span to a pending upload: data that has no path yet and is kept while its writer is
+  /// alive.
+  ///
+  /// @param pendingUpload a random id
+  /// @param index the span's index; 0 creates the pending upload
+  record AppendSpan(long pendingUpload, int index, WrittenSpan written) implements ClusterFileChange {}
+
+  record DiscardPendingUpload(long pendingUpload) implements ClusterFileChange {}
+
+  record Put(
+      String path,
+      UploadContent content,
+      SortedMap<String, String> metadata,
+      FilePrecondition precondition)
+      implements ClusterFileChange {}
+
+  /// Creates a version that shares the spans of another.
+  ///
+  /// @param metadata null to keep the source's metadata
+  record Copy(
+      long source,
+      String path,
+      @Nullable SortedMap<String, String> metadata,
+      FilePrecondition precondition)
+      implements ClusterFileChange {}
+
+  /// Deletes a file. Returns the id of the delete marker, or 0.
+  record Delete(String path, FilePrecondition precondition) implements ClusterFileChange {}
+
+  record Purge(long version) implements ClusterFileChange {}
+
+  /// Restores a deleted file. Returns the id of the restored version.
+  record Restore(String path) implements ClusterFileChange {}
+
+  /// Purges the expired versions of the next few hundred paths following `after`.
+  record ExpireVersions(String after) implements ClusterFileChange {}
+
+  // Multipart uploads
+
+  record BeginUpload(String path, SortedMap<String, String> metadata) implements ClusterFileChange {}
+
+  record PutPart(long upload, int number, UploadContent content, String checksum)
+      implements ClusterFileChange {}
+
+  /// Creates a version from the given parts.
+  ///
+  /// @param partIdTotal the total of the part ids. Ids only increase, so a replaced part changes
+  ///   the total, which fails with `STALE`
+  record CompleteUpload(
+      long upload,
+      List<Integer> numbers,
+      long partIdTotal,
+      String etag,
+      SortedMap<String, String> extraMetadata,
+      FilePrecondition precondition)
+      implements ClusterFileChange {}
+
+  /// Aborts an upload.
+  ///
+  /// @param ifIdle abort only if no part has arrived for [MultipartUpload#IDLE_TIMEOUT]
+  record AbortUpload(long upload, boolean ifIdle) implements ClusterFileChange {}
+
+  // Rules and properties
+
+  record SetRule(DirectoryStorageRule rule) implements ClusterFileChange {}
+
+  record RemoveRule(String prefix) implements ClusterFileChange {}
+
+  /// Makes a top-level directory keep versions forever, unless its rule already sets a retention
+  /// period. This and [EndVersioning] are the only rule changes allowed to gateways.
+  ///
+  /// @param bucket the directory name, without a slash
+  record EnableVersioning(String bucket) implements ClusterFileChange {}
+
+  /// Removes the rule of a top-level directory if it is exactly as [EnableVersioning] created it
+  /// and retains no versions.
+  record EndVersioning(String bucket) implements ClusterFileChange {}
+
+  record SetProperty(String key, @Nullable String expected, @Nullable String value)
+      implements ClusterFileChange {}
+
+  // Segments
+
+  record CreateSegment(RedundancyPolicy redundancy) implements ClusterFileChange {}
+
+  /// Converts the segment's volume to a snapshot. Fails with `BUSY` while it is leased or being
+  /// recovered.
+  record SealSegment(long segment) implements ClusterFileChange {}
+
+  /// Moves a span, updating all references to it.
+  record MoveSpan(long segment, int offset, WrittenSpan written) implements ClusterFileChange {}
+
+  /// Deletes a segment. Fails with `BUSY` while it has spans or a lease.
+  record DropSegment(long segment) implements ClusterFileChange {}
+}

@@ -1,0 +1,149 @@
+package io.lumeo.cluster.protocol.status;
+
+import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.problem.MessageCatalog;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import java.util.Map;
+import java.util.Objects;
+
+/// A factory for the problems in [ClusterStatus#problems]. A problem's subject is its node, or
+/// empty if it concerns the whole cluster.
+public final class ClusterProblemFactory {
+  private ClusterProblemFactory() {}
+
+  public static Problem quorumLost() {
+    return problem(ProblemCode.QUORUM_LOST, Map.of(), RemedyAction.EXPLAIN_MASTER_EXPORT.of());
+  }
+
+  public static Problem rollbackDetected(String node) {
+    return problem(
+        ProblemCode.ROLLBACK_DETECTED,
+        Map.of("node", node),
+        RemedyAction.EXPLAIN_MASTER_EXPORT.of());
+  }
+
+  public static Problem historyUnconfirmed(String nodes) {
+    return problem(
+        ProblemCode.HISTORY_UNCONFIRMED,
+        Map.of("nodes", nodes),
+        RemedyAction.DECOMMISSION_NODE.of("NODE"));
+  }
+
+  public static Problem duplicateIdentity(String node, String address, String duplicate) {
+    return problem(
+        ProblemCode.DUPLICATE_IDENTITY,
+        Map.of("node", node, "address", address, "duplicate", duplicate));
+  }
+
+  public static Problem datanodeFileSystemFull(String disk, String node) {
+    return problem(ProblemCode.DATANODE_FILE_SYSTEM_FULL, Map.of("disk", disk, "node", node));
+  }
+
+  public static Problem masterDown(String node) {
+    return problem(ProblemCode.MASTER_DOWN, Map.of("node", node));
+  }
+
+  public static Problem datanodeDown(String node) {
+    return problem(ProblemCode.DATANODE_DOWN, Map.of("node", node));
+  }
+
+  public static Problem gatewayDown(String node) {
+    return problem(ProblemCode.GATEWAY_DOWN, Map.of("node", node));
+  }
+
+  public static Problem heartbeatsMissing(String node, String master) {
+    return problem(ProblemCode.HEARTBEATS_MISSING, Map.of("node", node, "master", master));
+  }
+
+  public static Problem datanodeDecommissioned(String node) {
+    return problem(ProblemCode.DATANODE_DECOMMISSIONED, Map.of("node", node));
+  }
+
+  public static Problem maintenanceOverdue(String node, long hours) {
+    return problem(
+        ProblemCode.MAINTENANCE_OVERDUE,
+        Map.of("node", node, "hours", hours),
+        RemedyAction.END_MAINTENANCE.of(node));
+  }
+
+  public static Problem datanodeDiskFailed(String disk, String node, String reason) {
+    return problem(
+        ProblemCode.DATANODE_DISK_FAILED, Map.of("disk", disk, "node", node, "reason", reason));
+  }
+
+  public static Problem datanodeDiskFull(String disk, String node, long percent) {
+    return problem(
+        ProblemCode.DATANODE_DISK_FULL, Map.of("disk", disk, "node", node, "percent", percent));
+  }
+
+  public static Problem fragmentsShareZone(long data, long parity, long fragments, long unplaced) {
+    return problem(
+        ProblemCode.FRAGMENTS_SHARE_ZONE,
+        Map.of("data", data, "parity", parity, "fragments", fragments, "unplaced", unplaced));
+  }
+
+  public static Problem datanodeStale(String node) {
+    return problem(ProblemCode.DATANODE_STALE, Map.of("node", node));
+  }
+
+  public static Problem extentsOrphaned(long count) {
+    return problem(
+        ProblemCode.EXTENTS_ORPHANED, Map.of("count", count), RemedyAction.SHOW_RESTORE.of());
+  }
+
+  public static Problem segmentsHeld(long count) {
+    return problem(
+        ProblemCode.SEGMENTS_HELD, Map.of("count", count), RemedyAction.RECOVER_FILES.of());
+  }
+
+  public static Problem backupRunning() {
+    return problem(ProblemCode.BACKUP_RUNNING, Map.of());
+  }
+
+  public static Problem extentsUnreadable(long extents, String volumes) {
+    return problem(
+        ProblemCode.EXTENTS_UNREADABLE,
+        Map.of("extents", extents, "volumes", volumes),
+        RemedyAction.EXPLAIN_SALVAGE.of());
+  }
+
+  public static Problem extentsUnrecoverable(long extents, String volumes) {
+    return problem(
+        ProblemCode.EXTENTS_UNRECOVERABLE,
+        Map.of("extents", extents, "volumes", volumes),
+        RemedyAction.EXPLAIN_SALVAGE.of());
+  }
+
+  public static Problem placementViolated(long extents) {
+    return problem(ProblemCode.PLACEMENT_VIOLATED, Map.of("extents", extents));
+  }
+
+  public static Problem repairBlocked(long extents, String reason) {
+    return problem(ProblemCode.REPAIR_BLOCKED, Map.of("extents", extents, "reason", reason));
+  }
+
+  public static Problem erasureCodingBlocked(long extents, String reason) {
+    return problem(
+        ProblemCode.ERASURE_CODING_BLOCKED, Map.of("extents", extents, "reason", reason));
+  }
+
+  public static Problem protocolConflict(String node, SoftwareVersion version, String reason) {
+    return problem(
+        ProblemCode.PROTOCOL_CONFLICT, Map.of("node", node, "version", version, "reason", reason));
+  }
+
+  private static Problem problem(ProblemCode code, Map<String, ?> arguments) {
+    return problem(code, arguments, Remedy.manual(""));
+  }
+
+  private static Problem problem(ProblemCode code, Map<String, ?> arguments, Remedy remedy) {
+    var problem =
+        Problem.of(code, Objects.toString(arguments.get("node"), ""), "").withArguments(arguments);
+    return problem.withRemedies(
+        MessageCatalog.remedy(code, problem.arguments()).map(remedy::withInstruction).stream()
+            .toList());
+  }
+}

@@ -1,0 +1,192 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.files.VersionedFileStore;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.http.UserRole;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Implements the S3 delete operations. Only administrators can delete versions, so a stolen
+/// operator key cannot destroy data while versioning is enabled.
+final class S3DeleteOperations {
+  private static final int MAX_OBJECTS = 1000;
+
+  private final VersionedFileStore files;
+  private final BucketManager buckets;
+  private final ObjectVersionResolver versions;
+
+  /// An object or version to delete.
+  ///
+  /// @param etag the expected ETag; the size and the modification time (in whole seconds) are
+  ///   conditions too
+  private record DeleteTarget(
+      String key,
+      @Nullable String version,
+      @Nullable String etag,
+      @Nullable String sizeBytes,
+      @Nullable String modifiedAt) {
+    boolean hasConditions() {
+      return sizeBytes != null || modifiedAt != null || !isAnyEtag();
+    }
+
+    void requireMatch(FileVersion file) throws S3Exception {
+      var modified = Optional.of(ConditionalHeaders.modified(file));
+      if ((hasConditions() && file.deleteMarker())
+          || (etag != null
+              && !isAnyEtag()
+              && !ConditionalHeaders.unquoted(etag).equals(file.etag()))
+          || (sizeBytes != null && !sizeBytes.equals(Long.toString(file.sizeBytes())))
+          || (modifiedAt != null && !HttpDate.parse(modifiedAt).equals(modified))) {
+        throw ConditionalHeaders.preconditionFailed();
+      }
+    }
+
+    private boolean isAnyEtag() {
+      return etag == null || ConditionalHeaders.unquoted(etag).equals("*");
+    }
+  }
+
+  S3DeleteOperations(
+      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+    this.files = files;
+    this.buckets = buckets;
+    this.versions = versions;
+  }
+
+  S3Response deleteObject(S3RequestContext call) throws IOException {
+    var request = call.request();
+    var target =
+        new DeleteTarget(
+            call.key(),
+            request.query().get("versionId"),
+            request.headers().get("if-match"),
+            request.headers().get("x-amz-if-match-size"),
+            request.headers().get("x-amz-if-match-last-modified-time"));
+    var response = S3Response.empty(204);
+    var versioning = begin(call);
+    return delete(call, target, versioning)
+        .map(file ->
+            response
+                .with(ObjectVersionResolver.HEADER, versioning.idOf(file))
+                .with(
+                    file.deleteMarker()
+                        ? Map.of(ObjectVersionResolver.MARKER_HEADER, "true")
+                        : Map.of()))
+        .orElse(response);
+  }
+
+  /// A cluster failure aborts the request, which is safe to retry.
+  S3Response deleteObjects(S3RequestContext call) throws IOException {
+    var versioning = begin(call);
+    var list = XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "Delete");
+    var objects = list.all("Object");
+    if (objects.isEmpty() || objects.size() > MAX_OBJECTS) {
+      throw XmlElement.malformed("expected 1 to %d objects".formatted(MAX_OBJECTS));
+    }
+    boolean quiet = list.text("Quiet").orElse("").equals("true");
+    var result = XmlBuilder.result("DeleteResult");
+    for (var object : objects) {
+      var target =
+          new DeleteTarget(
+              object.text("Key").orElse(""),
+              object.text("VersionId").orElse(null),
+              object.text("ETag").orElse(null),
+              object.text("Size").orElse(null),
+              object.text("LastModifiedTime").orElse(null));
+      try {
+        var marker = deleteAndLog(call, target, versioning).filter(FileVersion::deleteMarker);
+        var deleted = entry("Deleted", target);
+        marker.ifPresent(it ->
+            deleted.add("DeleteMarker", true).add("DeleteMarkerVersionId", versioning.idOf(it)));
+        if (!quiet) {
+          result.add(deleted);
+        }
+      } catch (S3Exception e) {
+        result.add(
+            entry("Error", target).add("Code", e.code().text).add("Message", e.getMessage()));
+      }
+    }
+    return S3Response.of(result);
+  }
+
+  private BucketVersioning begin(S3RequestContext call) throws IOException {
+    call.requireBucketAccess(UserRole.OPERATOR);
+    buckets.requireAndRegister(call.bucket());
+    return buckets.versioning(call.bucket());
+  }
+
+  private Optional<FileVersion> deleteAndLog(
+      S3RequestContext call, DeleteTarget target, BucketVersioning versioning) throws IOException {
+    var path = call.bucket() + "/" + target.key();
+    try {
+      var deleted = delete(call, target, versioning);
+      call.logger().logDeletion(path, target.version(), null);
+      return deleted;
+    } catch (IOException e) {
+      call.logger().logDeletion(path, target.version(), S3Exception.of(e));
+      throw e;
+    }
+  }
+
+  /// Returns the deleted version or the new delete marker.
+  private Optional<FileVersion> delete(
+      S3RequestContext call, DeleteTarget target, BucketVersioning versioning) throws IOException {
+    if (target.key().isEmpty()) {
+      throw Code.INVALID_ARGUMENT.exception("an object key must not be empty");
+    }
+    var version = target.version();
+    if (!versioning.isOff() && version != null) {
+      var path = call.authorizedPath(UserRole.ADMINISTRATOR, call.bucket(), target.key());
+      return purge(versions.findById(versioning, path, version), target);
+    }
+    var path = call.authorizedPath(UserRole.OPERATOR, call.bucket(), target.key());
+    if (version != null && !version.equals(ObjectVersionResolver.NULL)) {
+      throw Code.INVALID_ARGUMENT.exception("the bucket is not versioned");
+    }
+    var precondition = FilePrecondition.NONE;
+    if (target.etag() != null || target.hasConditions()) {
+      var found = files.head(path).filter(file -> !(file.deleteMarker() && versioning.isOff()));
+      if (found.isEmpty()) {
+        return Optional.empty();
+      }
+      target.requireMatch(found.get());
+      if (target.hasConditions()) {
+        precondition = new FilePrecondition.HasEtag(found.get().etag());
+      }
+    }
+    try {
+      var marker = files.delete(path, precondition).filter(_ -> !versioning.isOff());
+      if (marker.isPresent()) {
+        versions.replaceNull(versioning, marker.get());
+      }
+      return marker;
+    } catch (ClusterException e) {
+      if (e.code() == ClusterException.Code.NOT_FOUND) {
+        return Optional.empty(); // already deleted
+      }
+      throw e.code() == ClusterException.Code.STALE ? ConditionalHeaders.preconditionFailed() : e;
+    }
+  }
+
+  /// Deletes the oldest first, so that an interruption cannot make an old version current.
+  private Optional<FileVersion> purge(List<FileVersion> found, DeleteTarget target)
+      throws IOException {
+    if (!found.isEmpty()) {
+      target.requireMatch(found.getFirst());
+    }
+    for (var file : found.reversed()) {
+      files.purge(file.id());
+    }
+    return found.stream().findFirst();
+  }
+
+  private static XmlBuilder entry(String element, DeleteTarget target) {
+    return new XmlBuilder(element).add("Key", target.key()).add("VersionId", target.version());
+  }
+}

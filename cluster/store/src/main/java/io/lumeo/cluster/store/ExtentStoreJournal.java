@@ -1,0 +1,227 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.thin.BlockInitializingDevice;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Write-ahead logging for the files of a store: the writes between two calls of [#seal] survive a
+/// crash atomically.
+///
+/// Live data is overwritten in place only after it is logged; until then the new bytes are read
+/// from memory. Only writes to unreferenced data blocks bypass the log.
+///
+/// **Threads.** Reads and writes may be concurrent, but no write may overlap [#seal]. One thread at
+/// a time seals, commits and checkpoints.
+final class ExtentStoreJournal {
+  /// Copying this much triggers a checkpoint, which bounds the replay time.
+  private static final long CHECKPOINT_COPIED_BYTES = 256L << 20;
+
+  /// Freeing this much triggers a checkpoint, which returns the space to the file system.
+  private static final long CHECKPOINT_FREED_BYTES = 16L << 20;
+
+  /// The batch that accepts writes and the batch being committed.
+  private record ActiveBatches(JournalBatch open, JournalBatch sealed) {}
+
+  private static final JournalBatch NONE = new JournalBatch(0);
+
+  private final ExtentStoreFileSet files;
+  private final ExtentStoreFileLabel label;
+  private final int blockBytes;
+  private final WriteAheadLog log;
+  private final RecentBlockTracker recent;
+  private final Checkpointer checkpointer;
+  private final BackgroundFlusher writeBehind;
+  private final RedoRecordBuffer records = new RedoRecordBuffer();
+  private final AtomicLong freedBytes = new AtomicLong();
+  private volatile ActiveBatches batches = new ActiveBatches(new JournalBatch(1), NONE);
+  private long committedBatch;
+  private long copiedBytes;
+
+  /// Creates a journal on files for which [WalReplayer] has returned `label`.
+  ExtentStoreJournal(ExtentStoreFileSet files, ExtentStoreFileLabel label, Executor background, ExtentStoreHealth health) {
+    this.files = files;
+    this.label = label;
+    this.blockBytes = label.geometry().blockBytes();
+    this.log = new WriteAheadLog(files.get(ExtentStoreFileType.LOG), label);
+    this.recent = new RecentBlockTracker(files.get(ExtentStoreFileType.DATA), blockBytes);
+    this.writeBehind = new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
+    this.checkpointer = new Checkpointer(files, label, recent, background, health);
+  }
+
+  ExtentStoreFile file(ExtentStoreFileType part) {
+    return files.get(part);
+  }
+
+  void read(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
+    var now = batches; // read first: older batches are already in the file
+    files.get(part).read(offset, target);
+    now.sealed().overlay(part, offset, target);
+    now.open().overlay(part, offset, target);
+  }
+
+  /// The range must be allocated in the file system, because the write cannot be rejected later.
+  void write(ExtentStoreFileType part, long offset, MemorySegment source) throws IOException {
+    batches.open().write(part, offset, source, this::read);
+  }
+
+  /// Writes whole pages of one data block. A large write to a block that is new in this batch
+  /// bypasses the log, so streams bypass it even if their requests are smaller than a block.
+  void writeData(long offset, MemorySegment pages) throws IOException {
+    if (pages.byteSize() >= blockBytes / 4
+        && batches.open().mayBypass(offset / blockBytes, offset, pages.byteSize())) {
+      file(ExtentStoreFileType.DATA).write(offset, pages);
+      recordBypass(pages.byteSize());
+    } else {
+      write(ExtentStoreFileType.DATA, offset, pages);
+    }
+  }
+
+  private void recordBypass(long lengthBytes) {
+    batches.open().markBypassed();
+    writeBehind.onWritten(lengthBytes);
+  }
+
+  /// Fills a free data block, bypassing the log if that is safe.
+  void fillBlock(long block, MemorySegment content) throws IOException {
+    if (fillInPlace(block, content)) {
+      recordBypass(blockBytes);
+    }
+  }
+
+  /// Like [#fillBlock] for the `content` of block `origin`. Logs only a copy record.
+  void copyBlock(long block, long origin, MemorySegment content) throws IOException {
+    if (fillInPlace(block, content)) {
+      batches.open().addCopy(new JournalBatch.BlockCopy(block, origin));
+    }
+  }
+
+  /// As [#fillBlock], with zeroes.
+  void zeroBlock(long block) throws IOException {
+    var open = batches.open();
+    if (recent.markAllocated(block, open.number)) {
+      file(ExtentStoreFileType.DATA).zero(block * blockBytes, blockBytes);
+      open.markFilledInPlace(block);
+      open.addCopy(new JournalBatch.BlockCopy(block, BlockInitializingDevice.ZEROES));
+    } else {
+      fillThroughLog(block, ExtentStoreEncoding.ZEROES.asSlice(0, blockBytes));
+    }
+  }
+
+  /// False if it had to go through the log.
+  private boolean fillInPlace(long block, MemorySegment content) throws IOException {
+    if (recent.markAllocated(block, batches.open().number)) {
+      file(ExtentStoreFileType.DATA).write(block * blockBytes, content);
+      batches.open().markFilledInPlace(block);
+      return true;
+    }
+    fillThroughLog(block, content);
+    return false;
+  }
+
+  private void fillThroughLog(long block, MemorySegment content) throws IOException {
+    file(ExtentStoreFileType.DATA).allocate(block * blockBytes, blockBytes);
+    write(ExtentStoreFileType.DATA, block * blockBytes, content);
+  }
+
+  /// Records that the open batch frees the data blocks from `begin` to `end`, exclusive.
+  void freeBlocks(long begin, long end) {
+    recent.free(begin, end, batches.open().number);
+    freedBytes.addAndGet((end - begin) * blockBytes);
+  }
+
+  /// Whether the open batch, including the additional bytes, should be committed before it grows
+  /// further.
+  boolean isBatchFull(long additionalBytes) {
+    return batches.open().bufferedBytes() + additionalBytes
+        > (long) label.logSectors() * ExtentStoreEncoding.SECTOR / 16;
+  }
+
+  /// Ends the open batch, which is to be committed next.
+  void seal() {
+    var open = batches.open();
+    batches = new ActiveBatches(new JournalBatch(open.number + 1), open);
+  }
+
+  /// Makes the sealed batch durable, and applies it.
+  void commit() throws IOException {
+    var batch = batches.sealed();
+    if (!batch.isEmpty()) {
+      append(batch);
+      RedoRecordBuffer.writeBack(records.entry(), files);
+      // Recording the log's end in another file detects a truncated log without an extra flush.
+      file(ExtentStoreFileType.EXTENTS).writeLabel(label.withPosition(log.end()));
+    }
+    batches = new ActiveBatches(batches.open(), NONE);
+    committedBatch = batch.number;
+    if (isCheckpointDue()) {
+      copiedBytes = 0;
+      freedBytes.set(0);
+      checkpointer.begin(committed());
+    }
+  }
+
+  private void append(JournalBatch batch) throws IOException {
+    // A copy record is replayed by reading its origin, which must not have changed since.
+    var changed = batch.changedBlocks(blockBytes);
+    if (recent.hasOriginAmong(changed)) {
+      checkpointer.runNow(committed());
+    }
+    var copies = batch.copies();
+    if (batch.hasBypassed() || copies.stream().anyMatch(copy -> changed.contains(copy.origin()))) {
+      writeBehind.flush();
+      copies = List.of();
+    }
+    records.clear();
+    for (var copy : copies) {
+      records.addCopy(copy, blockBytes);
+      if (copy.origin() != BlockInitializingDevice.ZEROES) {
+        recent.markOrigin(copy.origin(), batch.number);
+        copiedBytes += blockBytes;
+      }
+    }
+    batch.addWritesTo(records);
+    ensureLogSpace(WriteAheadLog.sectorsFor(records.entry().byteSize()));
+    log.append(records.entry());
+  }
+
+  private void ensureLogSpace(long sectors) throws IOException {
+    if (!hasLogSpace(sectors)) {
+      checkpointer.finish();
+    }
+    if (!hasLogSpace(sectors)) {
+      checkpointer.runNow(committed());
+    }
+    if (!hasLogSpace(sectors)) {
+      throw new IllegalStateException(
+          "a batch of %d sectors does not fit a log of %d".formatted(sectors, label.logSectors()));
+    }
+  }
+
+  private boolean hasLogSpace(long sectors) {
+    return log.end() + sectors - checkpointer.position() <= label.logSectors();
+  }
+
+  private boolean isCheckpointDue() {
+    return log.end() - checkpointer.requestedPosition() > label.logSectors() / 2
+        || copiedBytes >= CHECKPOINT_COPIED_BYTES
+        || freedBytes.get() >= CHECKPOINT_FREED_BYTES;
+  }
+
+  /// Whether a [#checkpoint] would return space to the file system.
+  boolean holdsFreedSpace() {
+    return recent.hasUnpunched();
+  }
+
+  /// Empties the log and releases the space that committed batches have freed.
+  void checkpoint() throws IOException {
+    checkpointer.runNow(committed());
+    recent.punch();
+  }
+
+  private Checkpointer.CheckpointPosition committed() {
+    return new Checkpointer.CheckpointPosition(committedBatch, log.end());
+  }
+}

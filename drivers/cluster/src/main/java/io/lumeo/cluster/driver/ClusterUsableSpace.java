@@ -1,0 +1,51 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.storage.SpaceUsage;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
+
+/// The capacity of a cluster in bytes of client data. Only datanodes that accept new replicas
+/// count, without their repair reserve.
+///
+/// @param replicas of each byte: the default, or the number of those datanodes if that is smaller
+public record ClusterUsableSpace(long sizeBytes, long freeBytes, int replicas) {
+  static ClusterUsableSpace of(ClusterStatus status) {
+    var unresponsive = status.suspectedDatanodes();
+    var nodes =
+        status.datanodes().stream()
+            .filter(node -> node.up() && node.mode() == NodeMode.IN_SERVICE)
+            .filter(node -> !unresponsive.contains(node.status().node()))
+            .map(ClusterStatus.DatanodeInfo::space)
+            .filter(space -> space.validBytes() > 0)
+            .toList();
+    int replicas = Math.clamp(nodes.size(), 1, ClusterVolumeOptions.DEFAULT_REPLICAS);
+    return new ClusterUsableSpace(
+        placeableBytes(nodes, replicas, it -> it.validBytes() - it.reserveBytes()),
+        placeableBytes(
+            nodes,
+            replicas,
+            it -> it.validBytes() - it.reserveBytes() - it.allocatedBytes() - it.promisedBytes()),
+        replicas);
+  }
+
+  SpaceUsage usage() {
+    return new SpaceUsage(sizeBytes, sizeBytes - freeBytes);
+  }
+
+  /// A datanode holds at most one replica of a byte. So however large the k largest are, the others
+  /// must hold all but k replicas.
+  private static long placeableBytes(
+      List<ClusterStatus.SpaceUsage> nodes,
+      int replicas,
+      ToLongFunction<ClusterStatus.SpaceUsage> rawBytes) {
+    long[] ascending =
+        nodes.stream().mapToLong(rawBytes).map(bytes -> Math.max(0, bytes)).sorted().toArray();
+    return LongStream.range(0, replicas)
+        .map(k -> LongStream.of(ascending).limit(ascending.length - k).sum() / (replicas - k))
+        .min()
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,149 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterVolumeChange;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanBuilder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// Plans the creation of volumes, snapshots, clones and replicated snapshots in a cluster.
+///
+/// @param pool the cluster UUID
+record ClusterVolumeCreationPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder builder) {
+  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageSystemException {
+    if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
+      throw unsupportedAttribute();
+    }
+    checkPool(change.pool());
+
+    return create(
+        change.name(),
+        change.sizeBytes(),
+        ClusterVolumeOptions.parse(change.options()),
+        builder.newVolume(change.name(), change.tags()).tags());
+  }
+
+  private ClusterPlanBuilder create(
+      String name, long sizeBytes, ClusterVolumeChange.Options options, SortedSet<String> tags)
+      throws StorageSystemException {
+    PlanBuilder.checkSize(sizeBytes);
+    var size = HumanFormat.bytes(sizeBytes);
+    return builder
+        .step(
+            "create volume '%s' of %s (%s)"
+                .formatted(name, size, ClusterVolumeOptions.format(options)),
+            new ClusterVolumeChange.Create(
+                builder.newVolumeUuid(name), name, sizeBytes, options, tags))
+        .expect("an empty volume '%s' of %s", name, size);
+  }
+
+  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageSystemException {
+    var snapshots = new ArrayList<ClusterVolumeChange.SnapshotSpec>();
+    var title = "take %d snapshots at one point in time".formatted(changes.size());
+    for (var change : changes) {
+      if (change.store() != null) {
+        throw new StorageSystemException.Unsupported(
+            "cluster snapshots are thin and need no copy-on-write store; omit the store size");
+      }
+
+      var origin = volumes.get(change.volume());
+      var name = change.name();
+      var naming = builder.newSnapshot(origin.uuid(), name, change.tags());
+      naming.tags().add(VolumeTags.sequence(builder.sequence()));
+      snapshots.add(
+          new ClusterVolumeChange.SnapshotSpec(
+              origin.uuid(),
+              builder.newVolumeUuid(naming.storedName()),
+              naming.storedName(),
+              naming.tags()));
+      builder.requireVolume(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
+      if (changes.size() == 1) {
+        title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
+      }
+    }
+    return builder.step(title, new ClusterVolumeChange.Snapshot(snapshots));
+  }
+
+  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageSystemException {
+    if (change.setsQuota()) {
+      throw unsupportedAttribute();
+    }
+    var isTemporary = CloneBasedInspector.isInspectionClone(change);
+
+    var source = volumes.get(change.source());
+    var tags = builder.newClone(change).tags();
+    var thick = isTemporary ? Boolean.FALSE : ClusterVolumeOptions.isCloneThick(change.options());
+    return addCloneStep(source, change.name(), thick, tags)
+        .expect("a writable clone '%s' of '%s'", change.name(), source.name());
+  }
+
+  private ClusterPlanBuilder addCloneStep(
+      VolumeInfo source, String name, @Nullable Boolean thick, SortedSet<String> tags)
+      throws StorageSystemException {
+    return builder
+        .requireVolume(source)
+        .step(
+            "clone '%s' as '%s'".formatted(source.name(), name),
+            new ClusterVolumeChange.Clone(
+                source.uuid(), builder.newVolumeUuid(name), name, thick, tags));
+  }
+
+  /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
+  /// it is sealed.
+  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageSystemException {
+    checkPool(change.pool());
+
+    var copy = builder.newCopy(change);
+    if (change.base() == null) {
+      return create(
+          copy.storedName(), change.sizeBytes(), ClusterVolumeOptions.parse(Map.of()), copy.tags());
+    }
+    var base = volumes.get(change.base());
+    return addCloneStep(base, copy.storedName(), false, copy.tags())
+        .expect("a volume '%s', based on '%s', to receive the copy", change.name(), base.name());
+  }
+
+  /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
+  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageSystemException {
+    var volume = volumes.get(uuid);
+    var incomingTags =
+        volume.tags().stream().filter(tag -> VolumeTags.isIncompleteCopy(List.of(tag))).toList();
+    builder.requireVolume(volume);
+    if (incomingTags.isEmpty()) {
+      return builder.note("'%s' is not an incoming replicated snapshot", volume.name());
+    }
+    return builder
+        .step(
+            volume.snapshot()
+                ? "change the tags of '%s'".formatted(volume.name())
+                : "convert '%s' to a snapshot".formatted(volume.name()),
+            new ClusterVolumeChange.Update(
+                volume.uuid(),
+                null,
+                List.of(),
+                complete ? incomingTags : List.of(),
+                null,
+                volume.snapshot() ? null : true))
+        .expect("'%s' is a read-only snapshot", volume.name());
+  }
+
+  private void checkPool(String uuid) throws StorageSystemException.NotFound {
+    if (!pool.equals(uuid)) {
+      throw new StorageSystemException.NotFound(
+          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
+    }
+  }
+
+  private static StorageSystemException unsupportedAttribute() {
+    return new StorageSystemException.Unsupported(
+        "cluster volumes do not support encryption, quotas or external origins");
+  }
+}

@@ -1,0 +1,131 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.lvm.LvmCommandBuilder;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ExecutablePlan;
+
+/// Plans for routine maintenance. Each step may be repeated, and none touches data.
+record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
+  ExecutablePlan<LvmPlanStep> plan(Change.Maintain change) throws StorageSystemException {
+    return switch (change.task()) {
+      case BACKUP -> backUp();
+      case METADATA -> updateMetadata();
+      case RESIZE -> resize();
+      case MONITOR -> monitor(context.volume(change.target()));
+      case AUTOACTIVATE -> autoactivate(context.volume(change.target()));
+    };
+  }
+
+  private ExecutablePlan<LvmPlanStep> backUp() {
+    var group = context.groupName();
+    return builder
+        .step(step("update LVM's backup of " + group, "vgcfgbackup", group))
+        .expect("LVM's backup of %s is at sequence %d", group, context.group().group().sequence())
+        .build();
+  }
+
+  private ExecutablePlan<LvmPlanStep> updateMetadata() throws Refused {
+    var group = context.groupName();
+    for (var warning : LvmWarning.parseAll(context.host().report().messages())) {
+      if (warning.kind() == LvmWarning.Kind.OUTDATED) {
+        throw new Refused(
+            ("%s was removed from its volume group while missing, and rewriting metadata"
+                    + " may wipe its label; copy any needed data from it, then detach it")
+                .formatted(warning.subject()));
+      }
+    }
+    return builder
+        .backUp()
+        .step(
+            step("rewrite the metadata of %s".formatted(group), "vgck", "--updatemetadata", group))
+        .expect("all devices of %s have its newest metadata", group)
+        .build();
+  }
+
+  /// Resizes only devices that have grown: `pvresize` would also accept an accidental shrink.
+  private ExecutablePlan<LvmPlanStep> resize() {
+    var grown =
+        context.group().devices().stream()
+            .filter(device -> device.unusedBytes() >= context.extentBytes())
+            .toList();
+    if (grown.isEmpty()) {
+      return builder.noChange(
+          "%s already uses the full size of its devices".formatted(context.groupName()));
+    }
+    builder.backUp();
+    for (var device : grown) {
+      // The exit status covers every volume group of the host, so success is judged by the size.
+      var larger =
+          new PlanStepCondition.DeviceLarger(context.groupUuid(), device.path(), device.sizeBytes());
+      builder
+          .step(
+              LvmPlanStep.of(
+                  "resize physical volume " + device.path(),
+                  LvmCommandBuilder.of("pvresize", device.path()),
+                  larger))
+          .expect(
+              "%s: up to %s more on %s",
+              context.groupName(), HumanFormat.bytes(device.unusedBytes()), device.path());
+    }
+    return builder.build();
+  }
+
+  private ExecutablePlan<LvmPlanStep> monitor(LogicalVolumeRow volume) throws Refused {
+    var name = volume.fullName();
+    if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
+      throw new Refused(
+          "cannot monitor %s: it is not an active thin pool or classic snapshot".formatted(name));
+    }
+    LvmChangeValidator.requireValidSnapshot(volume);
+    if (!context.host().settings().monitoring()) {
+      throw new Refused(
+          "LVM monitoring is disabled on this host; set activation/monitoring to 1 in"
+              + " lvm.conf first");
+    }
+    var monitored = new PlanStepCondition.Monitored(volume.uuid(), name);
+    builder.affects(volume);
+    if (monitored.holds(context.host())) {
+      return builder.noChange(monitored.description() + " already");
+    }
+    return builder
+        .step(
+            LvmPlanStep.of(
+                "enable dmeventd monitoring of " + name,
+                LvmCommandBuilder.of("lvchange", "--monitor", "y", name),
+                monitored))
+        .expect("dmeventd monitors %s", name)
+        .build();
+  }
+
+  private ExecutablePlan<LvmPlanStep> autoactivate(LogicalVolumeRow volume) throws Refused {
+    var name = volume.fullName();
+    LvmChangeValidator.requireVisible(volume);
+    LvmChangeValidator.requireStable(volume);
+    builder.affects(volume);
+    if (!volume.skipsActivation()) {
+      return builder.noChange("%s does not have the activation skip flag".formatted(name));
+    }
+    if (!volume.originUuid().isEmpty()) {
+      builder.note(
+          "the volume is a clone: unless its file system has a unique UUID, it may be"
+              + " mounted instead of its origin at boot");
+    }
+    return builder
+        .backUp()
+        .step(
+            step("clear the activation skip flag of " + name, "lvchange", "-kn", name)
+                .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name())))
+        .expect("%s is activated with its volume group from now on", name)
+        .build();
+  }
+
+  private static LvmPlanStep step(String title, String command, String... arguments) {
+    return LvmPlanStep.of(
+        title, LvmCommandBuilder.of(command, arguments), new PlanStepCondition.CommandSucceeded());
+  }
+}

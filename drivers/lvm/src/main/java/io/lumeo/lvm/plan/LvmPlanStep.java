@@ -1,0 +1,200 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmCommandBuilder;
+import io.lumeo.lvm.report.LogicalVolumeRow;
+import io.lumeo.storage.plan.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// One plan step: a command, its conditions and its undo.
+///
+/// @param title a description such as `extend vg/data to 1 GiB`
+/// @param arguments the exact argument vector
+/// @param input the standard input, or empty
+/// @param undo the command that reverts the step, run only while the postcondition holds; empty if
+///   irreversible
+/// @param preconditions the conditions checked before the step runs
+/// @param postcondition the condition that decides success, rather than the exit status
+/// @param harmless whether the step needs no undo, like a backup or check
+/// @param successCodes the exit statuses that mean success
+/// @param deadline the command's timeout
+public record LvmPlanStep(
+    String title,
+    List<String> arguments,
+    String input,
+    List<String> undo,
+    List<PlanStepCondition> preconditions,
+    PlanStepCondition postcondition,
+    boolean harmless,
+    List<Integer> successCodes,
+    Duration deadline) {
+
+  private static final String BACK_UP = "vgcfgbackup";
+
+  public static final Duration SHORT_TIMEOUT = Duration.ofMinutes(5);
+
+  /// For work on a whole volume: merge, check, trim, file system growth.
+  public static final Duration LONG_TIMEOUT = Duration.ofHours(12);
+
+  public LvmPlanStep {
+    arguments = List.copyOf(arguments);
+    undo = List.copyOf(undo);
+    preconditions = List.copyOf(preconditions);
+    successCodes = List.copyOf(successCodes);
+  }
+
+  static LvmPlanStep of(String title, List<String> arguments, PlanStepCondition postcondition) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        "",
+        List.of(),
+        List.of(),
+        postcondition,
+        false,
+        List.of(0),
+        SHORT_TIMEOUT);
+  }
+
+  /// A step on an existing volume. Commands take names, so it must still have its name.
+  static LvmPlanStep on(
+      LogicalVolumeRow volume, String title, List<String> arguments, PlanStepCondition postcondition) {
+    return of(title, arguments, postcondition)
+        .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name()));
+  }
+
+  /// A step that changes nothing of value.
+  static LvmPlanStep harmless(String title, List<String> arguments) {
+    return of(title, arguments, new PlanStepCondition.CommandSucceeded()).asHarmless();
+  }
+
+  /// A step that saves a volume group's metadata to a file.
+  static LvmPlanStep backUp(String groupName, String file) {
+    return harmless(
+        "back up the metadata of %s".formatted(groupName),
+        LvmCommandBuilder.of(BACK_UP, "-f", file, groupName));
+  }
+
+  /// The backup file, if this step backs up a group's metadata.
+  public Optional<String> backup() {
+    return arguments.contains(BACK_UP) && arguments.contains("-f")
+        ? Optional.of(arguments.get(arguments.indexOf("-f") + 1))
+        : Optional.empty();
+  }
+
+  LvmPlanStep withArguments(List<String> newArguments) {
+    return new LvmPlanStep(
+        title,
+        newArguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
+  }
+
+  LvmPlanStep withUndo(List<String> newUndo) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        input,
+        newUndo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
+  }
+
+  /// Returns a copy that needs no undo.
+  LvmPlanStep asHarmless() {
+    return new LvmPlanStep(
+        title, arguments, input, undo, preconditions, postcondition, true, successCodes, deadline);
+  }
+
+  LvmPlanStep withPreconditions(PlanStepCondition... conditions) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        input,
+        undo,
+        List.of(conditions),
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
+  }
+
+  LvmPlanStep withInput(String newInput) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        newInput,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        deadline);
+  }
+
+  LvmPlanStep withTimeout(Duration newDeadline) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        successCodes,
+        newDeadline);
+  }
+
+  LvmPlanStep withSuccessCodes(Integer... exits) {
+    return new LvmPlanStep(
+        title,
+        arguments,
+        input,
+        undo,
+        preconditions,
+        postcondition,
+        harmless,
+        List.of(exits),
+        deadline);
+  }
+
+  /// Whether it only grows a volume's content. Such a step changes nothing in LVM's report, and
+  /// must be finished once begun.
+  public boolean growsContent() {
+    return postcondition instanceof PlanStepCondition.FileSystemFills
+        || postcondition instanceof PlanStepCondition.MappingFillsVolume;
+  }
+
+  /// Whether it is rerun, regardless of state, when an interrupted plan is finished.
+  public boolean isAlwaysRerun() {
+    return postcondition instanceof PlanStepCondition.CommandSucceeded
+        || postcondition instanceof PlanStepCondition.FileSystemFills;
+  }
+
+  /// Whether it only creates a directory for the next step. The directory usually exists, so it
+  /// runs only after that step has failed.
+  public boolean isPreparation() {
+    return harmless && arguments.getFirst().equals("mkdir");
+  }
+
+  /// Whether it could lose data on the wrong target: it has no undo, and is no mere extension.
+  public boolean isDestructive() {
+    return undo.isEmpty()
+        && !(postcondition instanceof PlanStepCondition.SizeAtLeast
+            || postcondition instanceof PlanStepCondition.MetadataSizeAtLeast);
+  }
+
+  /// Converts the step to its public form.
+  Plan.Step toPlanStep() {
+    return new Plan.Step(title, arguments, undo);
+  }
+}

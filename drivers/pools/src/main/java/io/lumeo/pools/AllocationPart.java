@@ -1,6 +1,0 @@
-package io.lumeo.pools;
-
-/// One region in the allocation map of the data device.
-///
-/// @param usedBytes the allocated bytes; the rest is free
-public record AllocationPart(long usedBytes) {}

@@ -1,0 +1,106 @@
+package io.lumeo.agent;
+
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
+
+/// Runs one kind of work for one host whenever it is due, until the agent stops. A failed round is
+/// reported and the loop continues, or the host would silently go unmanaged.
+final class HostJobLoop implements Runnable {
+  /// The pause after a failed round.
+  private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+
+  /// The longest wait, since the clock may be set and new volumes may appear.
+  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
+
+  private final TimeSource time;
+  private final TimeSource.Wakeup wakeup;
+  private final Round round;
+  private final BooleanSupplier stopping;
+  private final Listener listener;
+  private final ThreadLivenessTracker heartbeat;
+
+  /// Notified of how a round ended.
+  interface Listener {
+    void failed(Throwable problem);
+
+    void succeeded();
+  }
+
+  /// Does what is due.
+  @FunctionalInterface
+  interface Round {
+    /// Runs the round and returns when the next is due.
+    Instant perform() throws StorageSystemException, IOException, InterruptedException;
+  }
+
+  /// @param timeout how long a round may take beside the commands that it waits for
+  HostJobLoop(
+      TimeSource time, Round round, BooleanSupplier stopping, Listener listener, Duration timeout) {
+    this.time = time;
+    this.wakeup = time.newWakeup();
+    this.round = round;
+    this.stopping = stopping;
+    this.listener = listener;
+    this.heartbeat = new ThreadLivenessTracker(time, timeout);
+  }
+
+  /// Ends the wait that is under way.
+  void wake() {
+    wakeup.wake();
+  }
+
+  /// Whether the loop has a recent heartbeat.
+  boolean isAlive() {
+    return heartbeat.isAlive();
+  }
+
+  /// Whether it waits for a command, which has a deadline of its own.
+  boolean isRunningCommand() {
+    return heartbeat.isRunningCommand();
+  }
+
+  @Override
+  public void run() {
+    heartbeat.during(this::loop);
+  }
+
+  private void loop() {
+    try {
+      while (!stopping.getAsBoolean()) {
+        heartbeat.beat();
+        var next = perform();
+        heartbeat.beat();
+        if (!stopping.getAsBoolean()) {
+          wakeup.await(Duration.between(time.instant(), atLatest(next)));
+        }
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Instant perform() throws InterruptedException {
+    try {
+      var next = round.perform();
+      listener.succeeded();
+      return next;
+    } catch (InterruptedException stopped) {
+      throw stopped;
+    } catch (Throwable e) {
+      // Errors too: the next round may have enough memory.
+      listener.failed(e);
+      return time.instant().plus(RETRY_DELAY);
+    }
+  }
+
+  /// An idle round returns a time too distant for a duration.
+  private Instant atLatest(Instant next) {
+    var latest = time.instant().plus(MAX_WAIT);
+    return next.isAfter(latest) ? latest : next;
+  }
+}

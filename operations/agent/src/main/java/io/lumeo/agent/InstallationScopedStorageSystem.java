@@ -1,0 +1,134 @@
+package io.lumeo.agent;
+
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.health.RemedyAdvisor;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/// A storage system scoped to one installation. New objects are tagged with its id. Another
+/// installation's policy `web` appears as `web@` plus that id, so our policies neither count nor
+/// delete its snapshots, nor purge its trash. Untagged objects belong to anyone with the policy.
+final class InstallationScopedStorageSystem extends ForwardingStorageSystem {
+  private final InstallationId installation;
+
+  /// Whether another installation has objects here. Both may run a policy of the same name at the
+  /// same time, so snapshot names could collide.
+  private volatile boolean isShared;
+
+  /// @param system the underlying shared system
+  InstallationScopedStorageSystem(StorageSystem system, InstallationId installation) {
+    super(system);
+    this.installation = installation;
+  }
+
+  StorageSystem shared() {
+    return system;
+  }
+
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    return scoped(system.inventory());
+  }
+
+  @Override
+  public Inventory basicInventory() throws StorageSystemException {
+    return scoped(system.basicInventory());
+  }
+
+  @Override
+  public HealthCheckResult diagnose(Function<Inventory, RemedyAdvisor> advisors)
+      throws StorageSystemException {
+    var diagnosis = system.diagnose(advisors);
+    return new HealthCheckResult(
+        scoped(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
+  }
+
+  private Inventory scoped(Inventory all) {
+    isShared =
+        all.volumes().stream()
+            .anyMatch(volume ->
+                VolumeTags.foreignInstallation(installation.id(), volume.tags()).isPresent());
+    return new Inventory(
+        all.system(),
+        all.takenAt(),
+        all.pools(),
+        all.volumes().stream()
+            .map(volume -> volume.withTags(VolumeTags.scopedTo(installation.id(), volume.tags())))
+            .toList(),
+        all.devices(),
+        all.warnings(),
+        all.isStale());
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    return system.plan(tagged(change));
+  }
+
+  @Override
+  public Plan planFromCachedState(Change change) throws StorageSystemException {
+    return system.planFromCachedState(tagged(change));
+  }
+
+  private Change tagged(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot c -> taggedSnapshot(c);
+      case Change.CreateSnapshots c ->
+          new Change.CreateSnapshots(c.snapshots().stream().map(this::taggedSnapshot).toList());
+      case Change.CreateClone c ->
+          new Change.CreateClone(
+              c.source(), c.name(), c.active(), tagged(c.tags()), c.quotaBytes(), c.options());
+      case Change.CreateVolume c ->
+          new Change.CreateVolume(
+              c.pool(),
+              c.name(),
+              c.sizeBytes(),
+              tagged(c.tags()),
+              c.keyFile(),
+              c.quotaBytes(),
+              c.externalOrigin(),
+              c.options());
+      case Change.BeginCopy c ->
+          new Change.BeginCopy(
+              c.pool(),
+              c.name(),
+              c.sizeBytes(),
+              c.base(),
+              c.snapshot(),
+              c.origin(),
+              c.createdAt(),
+              tagged(c.tags()));
+      default -> change;
+    };
+  }
+
+  private Change.CreateSnapshot taggedSnapshot(Change.CreateSnapshot c) {
+    var name = isShared && VolumeTags.hasPolicy(c.tags()) ? ownName(c.name()) : c.name();
+    return new Change.CreateSnapshot(
+        c.volume(),
+        name,
+        c.store(),
+        c.active(),
+        c.readOnly(),
+        tagged(SnapshotTags.withCreationTags(c.tags(), name, c.readOnly())));
+  }
+
+  private String ownName(String name) {
+    return name + "-" + installation.id().substring(0, 4);
+  }
+
+  private SortedSet<String> tagged(SortedSet<String> tags) {
+    var tagged = new TreeSet<>(tags);
+    tagged.add(VolumeTags.installation(installation.id()));
+    return tagged;
+  }
+}

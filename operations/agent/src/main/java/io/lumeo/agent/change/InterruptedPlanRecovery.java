@@ -1,0 +1,188 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Crash recovery of one host's unfinished changes, left by a crashed agent, a killed command, or
+/// an unknown outcome. Finishes or undoes plans, and writes the missing outcome lines.
+public final class InterruptedPlanRecovery {
+  private final ManagedHost host;
+  private final AgentState state;
+  private final ChangeRecorder recorder;
+
+  /// How much was recovered.
+  public enum RecoveryResult {
+    /// There was nothing to do.
+    NOTHING,
+    ALL,
+    /// Something is left.
+    PARTIAL
+  }
+
+  public InterruptedPlanRecovery(ManagedHost host, AgentState state) {
+    this.host = host;
+    this.state = state;
+    this.recorder = state.recorder();
+  }
+
+  /// Recovers what it can. The rest is reported as a problem and retried next time.
+  ///
+  /// @return whether nothing is left
+  /// @throws StorageSystemException if the host cannot be read
+  /// @throws IOException if it cannot be recorded
+  public boolean recover() throws StorageSystemException, IOException {
+    return recover(null) != RecoveryResult.PARTIAL;
+  }
+
+  /// Recovers using a fresh inventory, if one is given.
+  ///
+  /// @throws StorageSystemException if the host cannot be queried
+  /// @throws IOException if the audit log cannot be written
+  public RecoveryResult recover(@Nullable Inventory seen)
+      throws StorageSystemException, IOException {
+    return recoverAll(
+        () -> seen == null ? host.system().unfinishedPlans() : host.system().unfinishedPlans(seen));
+  }
+
+  /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
+  /// because the locks that distinguish live from abandoned ones are not in this state.
+  ///
+  /// @throws StorageSystemException if the host cannot be queried
+  /// @throws IOException if the audit log cannot be written
+  public void recoverAsGuest() throws StorageSystemException, IOException {
+    var _ = recoverAll(this::unfinishedButInspections);
+  }
+
+  private List<UnfinishedPlan> unfinishedButInspections() throws StorageSystemException {
+    var all = host.system().unfinishedPlans();
+    if (all.isEmpty()) {
+      return all;
+    }
+    var removals =
+        host.system().basicInventory().volumes().stream()
+            .filter(volume -> volume.tags().contains(VolumeTags.VERIFY))
+            .<Change>map(clone -> new Change.Purge(clone.uuid()))
+            .toList();
+    return all.stream()
+        .filter(interrupted -> !removals.contains(interrupted.plan().change()))
+        .toList();
+  }
+
+  private interface PlanFinder {
+    List<UnfinishedPlan> find() throws StorageSystemException;
+  }
+
+  private RecoveryResult recoverAll(PlanFinder search) throws StorageSystemException, IOException {
+    // Checked before and after the search: a plan that began or ended meanwhile is not ours.
+    var alive = recorder.inProgress();
+    var unfinished = search.find();
+    alive.addAll(recorder.inProgress());
+    var left = new HashSet<String>();
+    for (var interrupted : unfinished) {
+      if (!alive.contains(interrupted.plan().id()) && !finish(interrupted)) {
+        left.add(interrupted.plan().id());
+      }
+    }
+    state.problems().clearMissing(host.name(), Set.of(ProblemCode.PLAN_UNFINISHED), left);
+    if (!left.isEmpty()) {
+      return RecoveryResult.PARTIAL;
+    }
+    var abandoned = abandoned(alive);
+    if (!abandoned.isEmpty()) {
+      close(abandoned);
+    }
+    return unfinished.isEmpty() && abandoned.isEmpty()
+        ? RecoveryResult.NOTHING
+        : RecoveryResult.ALL;
+  }
+
+  /// Whether an open change was abandoned by its process.
+  public boolean isNeeded() {
+    return !recorder.open(host.name()).isEmpty() && !abandoned(recorder.inProgress()).isEmpty();
+  }
+
+  /// @param before the plans that were under way before
+  private List<ChangeRecorder.OpenChange> abandoned(Set<String> before) {
+    var open = recorder.open(host.name());
+    var alive = recorder.inProgress();
+    return open.stream()
+        .filter(change -> !before.contains(change.plan()) && !alive.contains(change.plan()))
+        .toList();
+  }
+
+  /// Returns whether the plan has ended; otherwise it is a problem.
+  private boolean finish(UnfinishedPlan interrupted) throws IOException {
+    var plan = interrupted.plan();
+    var system = host.system();
+    var intent =
+        new AuditIntent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
+    var open = openOf(plan, intent);
+    var execution =
+        state
+            .changes()
+            .execute(system, plan, false, () -> system.resume(interrupted, ProgressMonitor.none()));
+    var message = execution.result().message();
+    var isDone = execution.thrown() == null;
+    state.changes().notifyListeners(plan, !isDone);
+    if (isDone) {
+      var reason = "recovered the plan started at %s: %s".formatted(interrupted.begunAt(), message);
+      recorder.end(open, reason, execution, null);
+    } else {
+      var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
+      var reason =
+          "cannot resume or roll back plan %s, started at %s to %s: %s"
+              .formatted(plan.id(), interrupted.begunAt(), steps, message);
+      recorder.recordEvent(intent, reason, execution);
+      state
+          .problems()
+          .report(
+              host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, interrupted.begunAt());
+    }
+    return isDone;
+  }
+
+  /// The intent line of a plan; written now if another program began it.
+  private ChangeRecorder.OpenChange openOf(Plan plan, AuditIntent intent) throws IOException {
+    for (var open : recorder.open(host.name())) {
+      if (open.plan().equals(plan.id())) {
+        return open;
+      }
+    }
+    return recorder.begin(intent, plan, "the plan was interrupted");
+  }
+
+  /// Closes changes that the system finished but the agent died before recording.
+  private void close(List<ChangeRecorder.OpenChange> open)
+      throws StorageSystemException, IOException {
+    var inventory = host.system().inventory();
+    for (var change : open) {
+      long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);
+      if (change.isRead()) {
+        recorder.endRead(change, AuditResult.FAILED, "outcome unknown; run it again");
+      } else if (sequence == change.sequence()) {
+        recorder.end(change, AuditResult.FAILED, "interrupted before anything was changed");
+      } else {
+        recorder.end(
+            change,
+            AuditResult.PARTIAL,
+            "outcome unknown; no steps remain to be resumed, and the pool is at sequence %d"
+                .formatted(sequence));
+      }
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// The destination host and pool of snapshot copies.
+///
+/// @param inventory of the host, with what is there already
+/// @param pool that holds them: one of LVM's thin pools, or one of Lumeo's own
+public record SnapshotCopyTarget(ManagedHost host, Inventory inventory, Pool pool) {
+  /// Finds the destination pool on a host.
+  ///
+  /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
+  /// @throws StorageSystemException if the host cannot be read, or has no such pool
+  public static SnapshotCopyTarget on(ManagedHost host, Optional<String> pool)
+      throws StorageSystemException {
+    return in(host, host.system().basicInventory(), pool);
+  }
+
+  /// Finds the destination pool in a given inventory.
+  ///
+  /// @throws StorageSystemException if no pool or more than one pool matches
+  public static SnapshotCopyTarget in(ManagedHost host, Inventory inventory, Optional<String> pool)
+      throws StorageSystemException {
+    var all = inventory.pools().stream().filter(Pool::isThin).toList();
+    var meant =
+        all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();
+    if (meant.size() == 1) {
+      return new SnapshotCopyTarget(host, inventory, meant.getFirst());
+    }
+    throw meant.isEmpty()
+        ? new NotFound(
+            "%s has no thin pool%s to hold copies; %s"
+                .formatted(
+                    host.name(),
+                    pool.map(name -> " " + name).orElse(""),
+                    all.isEmpty()
+                        ? "create a thin pool on that host first"
+                        : "it has " + names(inventory, all)))
+        : new Refused(
+            "%s has several pools that could hold copies; specify one of: %s"
+                .formatted(host.name(), names(inventory, meant)));
+  }
+
+  /// Matches the pool name with or without its volume group.
+  private static boolean isCalled(Inventory inventory, Pool pool, String name) {
+    return List.of(pool.uuid(), pool.name(), inventory.nameOf(pool)).contains(name);
+  }
+
+  private static String names(Inventory inventory, List<Pool> pools) {
+    return pools.stream().map(inventory::nameOf).collect(Collectors.joining(", "));
+  }
+
+  /// What [#on] needs to find the pool again.
+  public Optional<String> poolName() {
+    return inventory.pools().stream().filter(Pool::isThin).count() == 1
+        ? Optional.empty()
+        : Optional.of(inventory.nameOf(pool));
+  }
+
+  /// The display name of a volume in the pool: `vg0/home`.
+  public String nameOf(String volume) {
+    var pooled = inventory.nameOf(pool);
+    var slash = pooled.indexOf('/');
+    return (slash < 0 ? pooled : pooled.substring(0, slash)) + "/" + volume;
+  }
+
+  /// An unused name for a copy that shows its source: `alpha.home-monday`.
+  ///
+  /// @param from the host's name
+  public String freeName(String from, String snapshot) {
+    return freeName(from + "." + snapshot);
+  }
+
+  /// The wanted name, or a similar one that is valid and free there.
+  public String freeName(String wanted) {
+    return freeName(wanted, _ -> true);
+  }
+
+  /// The name for a copy of a snapshot in `source`: its own, unless that `VOLUME@SNAPSHOT` is
+  /// taken.
+  public String copyName(Inventory source, Volume snapshot) {
+    return copyName(
+        SnapshotCopier.originOf(snapshot),
+        SnapshotCopier.volumeName(source, snapshot),
+        snapshot.name());
+  }
+
+  /// The name for a copy, given the volume's UUID and name and the snapshot's name.
+  public String copyName(String volumeUuid, String volume, String snapshot) {
+    var names = new VolumeNameResolver(inventory);
+    return freeName(
+        snapshot,
+        other ->
+            volumeUuid.equals(other.origin())
+                || names.ownerName(other).filter(volume::equals).isPresent());
+  }
+
+  private String freeName(String wanted, Predicate<Volume> competes) {
+    var taken =
+        inventory.volumes().stream()
+            .filter(competes)
+            .filter(volume -> inventory.nameOf(volume).equals(nameOf(volume.storedName())))
+            .map(Volume::name)
+            .collect(Collectors.toSet());
+    var full = wanted.replaceAll("[^A-Za-z0-9+_.-]", "_");
+    var name = inventory.snapshotNames(pool.uuid()).sanitize(full.replaceFirst("^-+", ""));
+    var free = name;
+    for (int number = 2; taken.contains(free); number++) {
+      free = name + "." + number;
+    }
+    return free;
+  }
+}

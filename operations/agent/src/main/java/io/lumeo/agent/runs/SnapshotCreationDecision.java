@@ -1,0 +1,269 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.alerts.MetricUnit;
+import io.lumeo.configuration.settings.SnapshotSettings;
+import io.lumeo.policies.AdmissionDecision;
+import io.lumeo.policies.MinFreeSpaceRule;
+import io.lumeo.policies.PolicyRunKey;
+import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlanner;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.policies.SnapshotAdmissionChecker;
+import io.lumeo.policies.SnapshotCowSize;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The decision whether and how a run snapshots one volume.
+sealed interface SnapshotCreationDecision {
+
+  /// Create the snapshot.
+  record Create(Change.CreateSnapshot change, String reason) implements SnapshotCreationDecision {}
+
+  /// Do not create it.
+  record Refused(String reason) implements SnapshotCreationDecision {}
+
+  /// Purge this snapshot, read the inventory, and decide again.
+  record DeleteFirst(RetentionCandidate snapshot, String reason) implements SnapshotCreationDecision {}
+
+  /// Decides, and changes nothing.
+  ///
+  /// @param promisedBytes the space in the volume's pool that earlier snapshots of the run will
+  ///   take
+  static SnapshotCreationDecision of(
+      JobRunContext context,
+      ResolvedPolicy policy,
+      PolicyRunKey key,
+      SnapshotIndex host,
+      Volume volume,
+      long promisedBytes) {
+    return new Chooser(context, policy, key, host.inventory(), volume, host.of(volume.uuid()))
+        .choose(promisedBytes);
+  }
+
+  /// The choice for one volume.
+  ///
+  /// @param snapshots those of the volume
+  record Chooser(
+      JobRunContext context,
+      ResolvedPolicy policy,
+      PolicyRunKey key,
+      Inventory inventory,
+      Volume volume,
+      List<RetentionCandidate> snapshots) {
+    /// Store size as a percentage of the expected changes.
+    private static final int SAFETY_PERCENT = 200;
+
+    /// The store size while the change rate is unknown.
+    private static final SizeOrPercent DEFAULT_STORE = new SizeOrPercent.Percent(20);
+
+    /// What a classic snapshot leaves free in its group.
+    private static final SizeOrPercent GROUP_RESERVE = new SizeOrPercent.Percent(5);
+
+    private SnapshotCreationDecision choose(long promisedBytes) {
+      var stop = RetentionPlanner.reasonToStop(snapshots, policy.retention(), volume.uuid());
+      if (stop != null) {
+        return new Refused(stop);
+      }
+      var pool = inventory.pool(volume.dataPool());
+      if (pool.isEmpty()) {
+        return new Refused("cannot determine the pool of %s".formatted(volume.name()));
+      }
+      var nameTooLong = inventory.snapshotNames(volume.pool()).lengthProblem();
+      if (nameTooLong.isPresent()) {
+        return new Refused(nameTooLong.get() + "; give it a shorter name");
+      }
+      var thin = volume.supports(StorageCapability.THIN_SNAPSHOT);
+      return switch (settings().kind()) {
+        case AUTO -> thin ? thin(pool.get()) : classic(pool.get(), promisedBytes);
+        case THIN ->
+            thin
+                ? thin(pool.get())
+                : new Refused(
+                    "%s does not support thin snapshots, which the policy requires"
+                        .formatted(volume.name()));
+        case CLASSIC ->
+            thin
+                ? new Refused(
+                    ("%s is thin, and a classic snapshot would slow every write; configure"
+                            + " the policy for thin snapshots")
+                        .formatted(volume.name()))
+                : classic(pool.get(), promisedBytes);
+      };
+    }
+
+    private SnapshotCreationDecision thin(Pool pool) {
+      var minimum = minimumFree(pool.data());
+      if (!(minimum instanceof AdmissionDecision.Admitted)) {
+        return notNow(minimum);
+      }
+      var admission = SnapshotAdmissionChecker.checkThin(pool);
+      if (!(admission instanceof AdmissionDecision.Admitted)) {
+        return notNow(admission);
+      }
+      var scarce =
+          policy.settings().minimumFree().isPresent() ? null : overProvisioningRefusal(pool);
+      if (scarce == null) {
+        return create(null, "as configured");
+      }
+      return switch (policy.settings().overProvisioning().action()) {
+        case WARN -> create(null, "as configured; warning: " + scarce);
+        case REFUSE -> new Refused(scarce);
+      };
+    }
+
+    /// Why the over-provisioning limits forbid another snapshot, or null.
+    private @Nullable String overProvisioningRefusal(Pool pool) {
+      var free = new SizeOrPercent.Percent(policy.settings().overProvisioning().freePercent());
+      return SnapshotAdmissionChecker.checkMinimumFree(
+                  pool.data(),
+                  new MinFreeSpaceRule(free, MinFreeSpaceRule.Action.REFUSE),
+                  List.of(),
+                  snapshots,
+                  policy.retention(),
+                  context.now())
+              instanceof AdmissionDecision.Refused(var reason, _)
+          ? "in pool %s %s".formatted(pool.name(), reason)
+          : null;
+    }
+
+    private SnapshotCreationDecision classic(Pool group, long promisedBytes) {
+      if (!volume.supports(StorageCapability.CLASSIC_SNAPSHOT)) {
+        return new Refused("no snapshot can be taken of %s".formatted(volume.name()));
+      }
+      var data = group.data();
+      var usage =
+          new SpaceUsage(
+              data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
+      var minimum = minimumFree(usage);
+      if (!(minimum instanceof AdmissionDecision.Admitted)) {
+        return notNow(minimum);
+      }
+      var size = storeSize(group.unitBytes());
+      // Including those in the trash, which still slow every write.
+      var existing =
+          inventory.volumes().stream()
+              .filter(one ->
+                  one.kind() == Volume.Kind.CLASSIC_SNAPSHOT && volume.uuid().equals(one.origin()))
+              .toList()
+              .size();
+      var admission =
+          SnapshotAdmissionChecker.checkClassic(
+              volume.name(), existing, settings().perOrigin(), size.bytes(), usage, GROUP_RESERVE);
+      return admission instanceof AdmissionDecision.Admitted
+          ? create(
+              new Change.StoreSize.Bytes(size.bytes()),
+              "as configured, with a store of %s: %s"
+                  .formatted(MetricUnit.BYTES.format((double) size.bytes()), size.reason()))
+          : notNow(admission);
+    }
+
+    private AdmissionDecision minimumFree(SpaceUsage usage) {
+      return policy
+          .settings()
+          .minimumFree()
+          .map(rule ->
+              SnapshotAdmissionChecker.checkMinimumFree(
+                  usage, rule, trashed(), snapshots, policy.retention(), context.now()))
+          .orElse(new AdmissionDecision.Admitted());
+    }
+
+    /// Snapshots of the same pool that policies moved to the trash; they take space until they
+    /// expire.
+    private List<RetentionCandidate> trashed() {
+      return inventory.volumes().stream()
+          .filter(other ->
+              other.dataPool().equals(volume.dataPool())
+                  && TrashPurger.isOfPolicy(other, context.configuration().trash(), context.now()))
+          .map(VolumeSelection::facts)
+          .toList();
+    }
+
+    private static SnapshotCreationDecision notNow(AdmissionDecision admission) {
+      return switch (admission) {
+        case AdmissionDecision.Admitted() -> throw new AssertionError("admitted");
+        case AdmissionDecision.Refused(var reason, var help) ->
+            new Refused(help.isEmpty() ? reason : reason + "; " + String.join(", or ", help));
+        case AdmissionDecision.DeleteFirst(var snapshot, var reason) ->
+            new DeleteFirst(snapshot, reason);
+      };
+    }
+
+    /// The store size that the policy sets, or enough for the changes expected until later
+    /// snapshots replace this one.
+    private SnapshotCowSize storeSize(long unitBytes) {
+      var life = policy.timetable().period(key.scheduledAt()).multipliedBy(settings().perOrigin());
+      var store = settings().store();
+      var changed = context.forecasts().changedBytesPerHour(context.name(), volume.uuid());
+      var rate = store.isEmpty() && changed.isPresent() ? Long.valueOf(changed.getAsLong()) : null;
+      var size =
+          SnapshotCowSize.of(
+              volume.sizeBytes(),
+              rate,
+              life,
+              SAFETY_PERCENT,
+              store.orElse(DEFAULT_STORE),
+              unitBytes);
+      var sizing =
+          store.isEmpty()
+              ? size
+              : new SnapshotCowSize(size.bytes(), store.get().format() + " as configured");
+      return settings().storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
+    }
+
+    private SnapshotCowSize atMost(
+        SnapshotCowSize sizing, SizeOrPercent maximum, long unitBytes) {
+      var most = Math.max(unitBytes, maximum.toBytes(volume.sizeBytes()) / unitBytes * unitBytes);
+      return sizing.bytes() <= most
+          ? sizing
+          : new SnapshotCowSize(most, sizing.reason() + "; at most " + maximum.format());
+    }
+
+    private SnapshotCreationDecision create(Change.@Nullable StoreSize store, String reason) {
+      var classes =
+          RetentionPlanner.classesAt(snapshots, policy.retention(), volume.uuid(), context.now());
+      var tags = SnapshotTags.of(key, volume.uuid(), classes);
+      tags.remove(VolumeTags.MANAGED); // the system adds it
+      var name = name();
+      return new Create(
+          new Change.CreateSnapshot(
+              volume.uuid(),
+              name,
+              store,
+              settings().active(),
+              settings().readOnly(),
+              SnapshotTags.withCreationTags(tags, name, settings().readOnly())),
+          reason);
+    }
+
+    /// The short name, unless another volume, policy or snapshot could have it too.
+    private String name() {
+      var names = inventory.snapshotNames(volume.pool());
+      return key.shortSnapshotName(volume.name())
+          .map(names::sanitize)
+          .filter(_ ->
+              policy.volumes(context.name(), inventory).stream()
+                  .allMatch(other ->
+                      other.uuid().equals(volume.uuid())
+                          || key.shortSnapshotName(other.name()).isEmpty()))
+          .filter(_ ->
+              context.configuration().policyIds().stream()
+                  .noneMatch(other -> policy.id().endsWith("-" + other)))
+          .filter(
+              name -> inventory.volumes().stream().noneMatch(other -> other.name().equals(name)))
+          .orElseGet(() -> names.sanitize(key.snapshotName(volume.name())));
+    }
+
+    private SnapshotSettings settings() {
+      return policy.settings().snapshot();
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.problem.Remedy;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.service.local.StorageSystemLocator;
+import io.lumeo.service.pool.NewPoolValidator;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a directory, a configured name,
+/// or `HOST:[POOL]`.
+///
+/// @param system the SYSTEM of its addresses
+/// @param pool empty for the only thin pool there
+public record SnapshotCopyDestination(String system, Optional<String> pool) {
+  /// Parses a target.
+  ///
+  /// @param retry the caller's command without its target, for suggestions
+  /// @throws StorageSystemException if the system cannot be opened
+  /// @throws IOException if the target is unknown or cannot store snapshots
+  public static SnapshotCopyDestination parse(String text, Remedy retry, StorageSystemLocator locator)
+      throws StorageSystemException, IOException {
+    var command = retry.command();
+    if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
+      throw new StorageException.InvalidArgument(
+          ("%1$s is a device, but the target must be a directory; if the device is blank,"
+                  + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
+                  + " /mnt/backup")
+              .formatted(HumanFormat.shellQuote(text), command));
+    }
+    if (StorageAddress.isUnsupportedUrl(text)) {
+      throw new StorageException.InvalidArgument(
+          "unsupported URL '%s': expected a directory, HOST:GROUP/POOL or s3://BUCKET/PREFIX"
+              .formatted(text));
+    }
+    int colon = text.lastIndexOf(':');
+    if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
+      return new SnapshotCopyDestination(StorageAddress.systemOf(Path.of(text)), Optional.empty());
+    }
+    if (colon < 0) {
+      return configured(text, locator);
+    }
+    var system = text.substring(0, colon);
+    var pool = text.substring(colon + 1);
+    if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
+      throw new StorageException.InvalidArgument(
+          ("cannot copy directly to a remote directory; specify a thin pool on that host"
+                  + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
+                  + " %s ./remote")
+              .formatted(system, HumanFormat.shellQuote(text), command));
+    }
+    if (system.isEmpty() || system.startsWith("-")) {
+      throw new StorageException.InvalidArgument(
+          "invalid target '%s': expected HOST:GROUP/POOL".formatted(text));
+    }
+    return new SnapshotCopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
+  }
+
+  /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.
+  private static SnapshotCopyDestination configured(String name, StorageSystemLocator locator)
+      throws StorageSystemException, IOException {
+    if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
+      return new SnapshotCopyDestination(name, Optional.empty());
+    }
+    throw new StorageException.NotFound(
+        "system '%1$s' is not configured; if you meant a directory, write ./%1$s; %2$s"
+            .formatted(
+                name,
+                name.contains("/")
+                    ? "if you meant a local thin pool, write local:%s".formatted(name)
+                    : "if you meant an SSH host, write '%s:'".formatted(name)));
+  }
+
+  /// Whether the target is a directory that needs a new pool.
+  ///
+  /// @throws StorageException if its parent directory does not exist
+  boolean needsPool() throws StorageException {
+    var directory = StorageAddress.directoryOf(system).orElse(null);
+    if (directory == null
+        || PoolDirectoryLocator.containsPool(directory)
+        || PoolDirectoryLocator.containsCluster(directory)) {
+      return false;
+    }
+    var parent = directory.toAbsolutePath().normalize().getParent();
+    if (parent != null && !Files.isDirectory(parent)) {
+      throw new StorageException.NotFound(
+          "directory %s does not exist; create it or mount its disk".formatted(parent));
+    }
+    return true;
+  }
+
+  /// Creates the pool.
+  OperationResult createPool() throws IOException {
+    var size =
+        HumanFormat.bytes(
+            NewPoolValidator.createIn(StorageAddress.directoryOf(system).orElseThrow()));
+    return OperationResult.done(
+        system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
+  }
+
+  /// Reads the pool. Messages use the system name that the user typed, since every directory's own
+  /// name is `local`.
+  SnapshotCopyTarget open(ServiceContext context) throws StorageSystemException, IOException {
+    var host = context.open(system).host();
+    var named = new HostSettings(system, host.settings().location());
+    return SnapshotCopyTarget.on(
+        new ManagedHost(
+            named, host.system(), host.commands(), host.throughHelper(), host.blockDevices()),
+        pool);
+  }
+
+  /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
+  /// need their own, so a directory's ends with its pool's id.
+  String holder(SnapshotCopyTarget target) {
+    return SnapshotCopyRun.holder(
+        StorageAddress.directoryOf(system).isPresent()
+            ? "pool-" + target.pool().uuid().substring(0, 8)
+            : system);
+  }
+}

@@ -1,0 +1,190 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.pools.PoolConnector;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.pools.PoolLockWaiter;
+import io.lumeo.pools.PoolStorageSystem;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.ForwardingStorageSystem;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeFileSystemInspector;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.thin.volume.PoolFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/// The `StorageSystem` for a pool directory. It uses the pool's server if one is running, and
+/// otherwise the pool's files. The choice is made per call, so a server may start or stop between
+/// calls. Thread-safe.
+public final class DirectoryPoolStorageSystem extends ForwardingStorageSystem {
+  private final Path directory;
+  private final PoolStorageSystem local;
+
+  /// The server found by the last call, if any.
+  private volatile Optional<RemotePoolStorageSystem> remote = Optional.empty();
+
+  /// The server to use while the pool is [kept open][#keepOpen].
+  private volatile Optional<RemotePoolStorageSystem> pinnedServer = Optional.empty();
+
+  /// @param host inspects the pool's volumes
+  /// @param state the directory for locks and for the journal of changes made without a server
+  public DirectoryPoolStorageSystem(
+      String name,
+      Path directory,
+      VolumeFileSystemInspector host,
+      Path state,
+      InstantSource clock,
+      RandomGenerator random) {
+    this(
+        directory,
+        new PoolStorageSystem(
+            name, files(directory), new NbdOverlayInspector(host), state, clock, random));
+  }
+
+  private DirectoryPoolStorageSystem(Path directory, PoolStorageSystem local) {
+    super(local);
+    this.directory = directory;
+    this.local = local;
+  }
+
+  /// Creates a system that does not support inspections.
+  public DirectoryPoolStorageSystem(
+      String name, Path directory, Path state, InstantSource clock, RandomGenerator random) {
+    this(name, directory, VolumeFileSystemInspector.NONE, state, clock, random);
+  }
+
+  /// The files of a directory's pool. Opening waits for other commands, but not for a server.
+  public static PoolConnector files(Path directory) {
+    return new PoolConnector() {
+      @Override
+      public PoolHandle connect() throws IOException {
+        return PoolLockWaiter.await(() -> openUnlessServed(directory))
+            .orElseThrow(() ->
+                new StorageException.Busy(
+                    "a server has just opened the pool in %s; try again".formatted(directory)));
+      }
+
+      @Override
+      public List<String> options() {
+        return List.of("--dir", directory.toString());
+      }
+    };
+  }
+
+  private static Optional<PoolHandle> openUnlessServed(Path directory) throws IOException {
+    if (RunningServerInfo.find(directory).isPresent()) {
+      return Optional.empty();
+    }
+    var files = PoolFiles.in(directory);
+    if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
+      throw new StorageException.NotFound(
+          "no pool found in %s".formatted(directory),
+          RemedyAction.SERVE_POOL
+              .of(directory)
+              .withInstruction(
+                  "create one with '{command}', or specify its directory with --dir or as"
+                      + " the host's 'directory' in the configuration"));
+    }
+    return Optional.of(PoolHandle.open(files));
+  }
+
+  @Override
+  protected <T> T forward(Operation<T> operation) throws StorageSystemException {
+    var server = findServer();
+    if (server.isPresent()) {
+      return operation.apply(server.get());
+    }
+    try {
+      return operation.apply(local);
+    } catch (StorageSystemException.Busy busy) {
+      // A starting server may have locked the files.
+      return operation.apply(findServer().orElseThrow(() -> busy));
+    }
+  }
+
+  private Optional<RemotePoolStorageSystem> findServer() throws StorageSystemException {
+    try {
+      var server = pinnedServer;
+      return server.isPresent() ? server : discoverServer();
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("reach the pool of " + name(), e);
+    }
+  }
+
+  private Optional<RemotePoolStorageSystem> discoverServer() throws IOException {
+    var found =
+        PoolServerClient.find(directory)
+            .map(server ->
+                new RemotePoolStorageSystem(
+                    name(), server, pool -> local.inspectionsThrough(pool, server::open)));
+    remote = found;
+    return found;
+  }
+
+  @Override
+  public boolean recordsChanges() {
+    return remote.isPresent();
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    var server = discoverServer();
+    if (server.isEmpty()) {
+      try {
+        return local.keepOpen();
+      } catch (StorageException.Busy busy) {
+        server = Optional.of(discoverServer().orElseThrow(() -> busy));
+      }
+    }
+    pinnedServer = server;
+    return () -> pinnedServer = Optional.empty();
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    var server = remote;
+    return server.isPresent() ? server.get().preview(change) : local.preview(change);
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return change(target -> target.apply(plan, progress));
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
+    return change(target -> target.resume(unfinished, progress));
+  }
+
+  @Override
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
+    return change(target -> target.undo(unfinished, progress));
+  }
+
+  /// The caller may rely on the server to audit the change, so there is no fallback to the files.
+  private PlanOutcome change(Operation<PlanOutcome> change) throws StorageSystemException {
+    boolean wasServed = recordsChanges();
+    return forward(target -> {
+      if (wasServed && target.equals(local)) {
+        throw new StorageSystemException.StalePlan(
+            "the server for %s stopped after the change was planned; plan again"
+                .formatted(directory));
+      }
+      return change.apply(target);
+    });
+  }
+}

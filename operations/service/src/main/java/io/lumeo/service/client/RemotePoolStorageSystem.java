@@ -1,0 +1,279 @@
+package io.lumeo.service.client;
+
+import static io.lumeo.service.client.PoolServerClient.SYSTEM;
+import static io.lumeo.service.client.PoolServerClient.encode;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.pools.PoolHandle;
+import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
+import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
+import io.lumeo.service.client.RemoteDriverMessages.UsageRequest;
+import io.lumeo.service.client.RemoteDriverMessages.UsageView;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.ReclaimableSnapshotSpace;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.BlockDeviceRangeChannel;
+import io.lumeo.storage.content.ChangedExtent;
+import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotInspectionReport;
+import io.lumeo.storage.content.SnapshotInspectionRequest;
+import io.lumeo.storage.content.SnapshotDelta;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ChangeAuditContext;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanOutcome;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The [StorageSystem] for a running server's pool: management over HTTP, data over NBD. The server
+/// plans, applies and audits each change. Inspections run in this process, which may be root while
+/// the server is not.
+///
+/// @param name the caller's name for the system; the server may use another
+record RemotePoolStorageSystem(
+    String name, PoolServerClient server, Function<StorageSystem, CloneBasedInspector> inspections)
+    implements StorageSystem {
+  private static final String PLANS = SYSTEM + "/plans";
+
+  /// The maximum number of reads of a pool that changes between pages.
+  private static final int MAX_READ_ATTEMPTS = 5;
+
+  /// The maximum number of UUIDs per usage request.
+  private static final int USAGE_BATCH_SIZE = 2000;
+
+  /// This many characters fit in a request line in any encoding.
+  private static final int MAX_REASON_LENGTH = 600;
+
+  /// The result is consistent unless the pool changes continuously; then each volume is
+  /// individually correct.
+  @Override
+  public Inventory inventory() throws StorageSystemException {
+    for (int attempt = 1; ; attempt++) {
+      var page = page("");
+      var first = page.system();
+      var volumes = new ArrayList<>(page.volumes());
+      while (page.rows().size() == PoolServerClient.PAGE_SIZE) {
+        page = page(volumes.getLast().storedName());
+        volumes.addAll(page.volumes());
+      }
+      var last = page.system();
+      if (sequences(first).equals(sequences(last)) || attempt == MAX_READ_ATTEMPTS) {
+        return new Inventory(
+            name,
+            first.takenAt(),
+            last.pools(),
+            volumes,
+            last.devices(),
+            last.warnings(),
+            last.isStale());
+      }
+    }
+  }
+
+  private InventoryPage page(String after) throws StorageSystemException {
+    return server.get(
+        SYSTEM + "/inventory?limit=" + PoolServerClient.PAGE_SIZE + "&after=" + encode(after),
+        InventoryPage.class);
+  }
+
+  private static List<Long> sequences(Inventory inventory) {
+    return inventory.pools().stream().map(Pool::sequence).toList();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageSystemException {
+    var details = new LinkedHashMap<String, @Nullable Object>();
+    if (server.get(SYSTEM + "/inventory/" + encode(uuid), DriverDetails.class).fields()
+        instanceof Map<?, ?> fields) {
+      fields.forEach((field, value) -> details.put(field.toString(), value));
+    }
+    return details;
+  }
+
+  @Override
+  public List<UsageSample> usage() throws StorageSystemException {
+    var seen = inventory();
+    return Stream.concat(
+            seen.pools().stream()
+                .map(pool ->
+                    new UsageSample(pool.uuid(), pool.data(), pool.metadata(), pool.health())),
+            seen.volumes().stream()
+                .map(
+                    volume -> new UsageSample(volume.uuid(), volume.data(), null, volume.health())))
+        .toList();
+  }
+
+  @Override
+  public List<ReclaimableSnapshotSpace> snapshotSpace(String pool) throws StorageSystemException {
+    var snapshots =
+        inventory().volumes().stream()
+            .filter(volume -> volume.isSnapshot() && volume.pool().equals(pool))
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
+    return exclusiveBytes(snapshots, ProgressMonitor.none()).entrySet().stream()
+        .map(count -> new ReclaimableSnapshotSpace(count.getKey(), count.getValue(), count.getValue()))
+        .toList();
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
+      throws StorageSystemException {
+    var bytes = new HashMap<String, Long>();
+    for (var batch : volumes.stream().gather(Gatherers.windowFixed(USAGE_BATCH_SIZE)).toList()) {
+      var request = new UsageRequest(batch);
+      var counted =
+          server.postWithProgress(
+              SYSTEM + "/usage", request, UsageView.class, "compute exclusive space", progress);
+      bytes.putAll(counted.exclusiveBytes());
+    }
+    return bytes;
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base) throws StorageSystemException {
+    return delta(snapshot, base, 0, Integer.MAX_VALUE);
+  }
+
+  @Override
+  public SnapshotDelta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageSystemException {
+    var since = base == null ? "" : "since=" + encode(base) + "&";
+    var path = SYSTEM + "/snapshots/" + encode(snapshot) + "/changes?" + since;
+    var all = new ArrayList<ChangedExtent>();
+    for (long after = begin; ; after = all.getLast().end()) {
+      int wanted = Math.min(PoolServerClient.PAGE_SIZE, limit - all.size());
+      var page = server.list(path + "limit=" + wanted + "&after=" + after, ChangedExtent.class);
+      all.addAll(page);
+      if (page.size() < wanted || all.size() >= limit) {
+        return ChangedExtent.delta(all);
+      }
+    }
+  }
+
+  @Override
+  public List<VolumeRange> unmodifiedExtents(String snapshot) throws StorageSystemException {
+    return server
+        .get(
+            SYSTEM + "/inventory/" + encode(snapshot) + "/unmodified",
+            RemoteDriverMessages.UnmodifiedExtents.class)
+        .extents();
+  }
+
+  @Override
+  public VolumeRangeChannel open(String volume, List<VolumeRange> parts, boolean writable)
+      throws StorageSystemException {
+    var found =
+        inventory()
+            .volume(volume)
+            .orElseThrow(() ->
+                new StorageSystemException.NotFound(
+                    "volume %s does not exist in the pool"
+                        .formatted(HumanFormat.sanitize(volume))));
+    BlockDeviceRangeChannel.checkAccess(found.name(), found.tags(), writable);
+    var export =
+        found.isIncompleteCopy()
+            ? PoolHandle.INCOMPLETE_EXPORT_PREFIX + found.storedName()
+            : found.uuid();
+    try {
+      return new BlockDeviceRangeChannel(found.name(), server.open(export), () -> {}, parts);
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("open a volume of " + name, e);
+    }
+  }
+
+  // --- changes
+
+  @Override
+  public Plan plan(Change change) throws StorageSystemException {
+    return withSystemName(server.post(PLANS, change, Plan.class));
+  }
+
+  /// The server plans from its cached inventory, so this is fast.
+  @Override
+  public Plan preview(Change change) throws StorageSystemException {
+    return plan(change);
+  }
+
+  private Plan withSystemName(Plan plan) {
+    return JsonRecordMapper.with(plan, "system", name);
+  }
+
+  @Override
+  public PlanOutcome apply(Plan plan, ProgressMonitor progress) throws StorageSystemException {
+    return run(
+        plan,
+        "apply" + ChangeAuditContext.current().map(RemotePoolStorageSystem::query).orElse(""),
+        progress);
+  }
+
+  private static String query(ChangeAuditContext purpose) {
+    var reason = purpose.reason();
+    return "?verb=%s&reason=%s"
+        .formatted(
+            encode(purpose.verb()),
+            encode(reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH))));
+  }
+
+  /// Sends only the plan's ID: the server executes only plans that it created.
+  private PlanOutcome run(Plan plan, String verb, ProgressMonitor progress)
+      throws StorageSystemException {
+    var description = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
+    var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
+    return server.postWithProgress(path, null, PlanOutcome.class, description, progress);
+  }
+
+  /// Inspection leftovers are detected and removed in this process, where they may still be
+  /// mounted.
+  @Override
+  public List<UnfinishedPlan> unfinishedPlans() throws StorageSystemException {
+    var begun =
+        server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
+            .filter(unfinished -> !CloneBasedInspector.isLeftover(unfinished))
+            .map(unfinished ->
+                new UnfinishedPlan(
+                    withSystemName(unfinished.plan()),
+                    unfinished.begunAt(),
+                    unfinished.stepsDone()));
+    return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
+  }
+
+  @Override
+  public PlanOutcome resume(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
+    return CloneBasedInspector.isLeftover(unfinished)
+        ? inspections.apply(this).removeLeftover(unfinished)
+        : run(unfinished.plan(), "finish", progress);
+  }
+
+  @Override
+  public PlanOutcome undo(UnfinishedPlan unfinished, ProgressMonitor progress)
+      throws StorageSystemException {
+    return run(unfinished.plan(), "undo", progress);
+  }
+
+  @Override
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
+      throws StorageSystemException {
+    return inspections.apply(this).inspect(request, progress);
+  }
+}

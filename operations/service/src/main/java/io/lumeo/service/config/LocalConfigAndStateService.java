@@ -1,0 +1,124 @@
+package io.lumeo.service.config;
+
+import io.lumeo.agent.StateBackupArchive;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigParseResult;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.state.StateDatabase;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Validates and activates the configuration files on this machine, and backs up and restores them
+/// with the state database and the audit log.
+public record LocalConfigAndStateService(LocalServiceContext context) {
+
+  /// The contents of a valid configuration.
+  public record ConfigurationSummary(
+      String file, int hosts, int policies, int growthRules, int channels, int reports) {
+    static ConfigurationSummary of(Path file, Configuration configuration) {
+      return new ConfigurationSummary(
+          file.toString(),
+          configuration.hosts().size(),
+          configuration.policies().size(),
+          configuration.growth().size(),
+          configuration.channels().size(),
+          configuration.reports().size());
+    }
+
+    public String message() {
+      return "%s is valid: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
+          .formatted(file, hosts, policies, growthRules, channels, reports);
+    }
+  }
+
+  /// The result of a state backup.
+  public record StateBackupResult(String archive, int files, long sizeBytes) {}
+
+  /// The result of a state restore.
+  ///
+  /// @param replacedFiles the new paths of the replaced files
+  public record StateRestoreResult(String configuration, int files, List<String> replacedFiles) {}
+
+  /// Validates the files.
+  ///
+  /// @param errors receives all errors before the first is thrown
+  /// @throws IOException if the configuration is unreadable or invalid
+  public ConfigurationSummary check(Consumer<List<ConfigError>> errors) throws IOException {
+    var file = context.file();
+    return switch (new ConfigurationReader().read(file.sources())) {
+      case ConfigParseResult.Valid(var configuration) ->
+          ConfigurationSummary.of(file.path(), configuration);
+      case ConfigParseResult.Invalid(var found) -> {
+        errors.accept(found);
+        throw file.invalid(found);
+      }
+    };
+  }
+
+  /// The main file.
+  ///
+  /// @throws IOException if the selected directory has no pool or is untrusted
+  public Path path() throws IOException {
+    return context.file().path();
+  }
+
+  /// Activates the files as they are.
+  ///
+  /// @return the active version; empty if a dry run would change it
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
+  public Optional<Version> apply(String reason) throws IOException {
+    var store = context.configurationStore("");
+    return context.dryRun()
+        ? store.latestIfSame(store.sources())
+        : Optional.of(store.apply(reason));
+  }
+
+  /// Writes a new archive. The agent may keep running.
+  ///
+  /// @throws IOException if the file exists or cannot be written, or the state cannot be read
+  public StateBackupResult backUp(Path file) throws IOException {
+    if (Files.exists(file)) {
+      throw new StorageException.AlreadyExists(
+          "%s already exists; choose another name".formatted(file));
+    }
+    var source = context.file();
+    var archive =
+        StateBackupArchive.backUp(source.path(), source.read(), context.environment().secrets(), file);
+    return new StateBackupResult(file.toString(), archive.files(), archive.bytes());
+  }
+
+  /// Restores an archive, after confirmation. The agent must be stopped.
+  ///
+  /// @param keep whether to keep the current configuration
+  /// @throws IOException if the archive is missing or damaged, the state is in use, or the caller
+  ///   declines
+  public StateRestoreResult restore(Path file, boolean keep) throws IOException {
+    context.requireNoDryRun("restoring the state");
+    if (Files.notExists(file)) {
+      throw new StorageException.NotFound("archive %s does not exist".formatted(file));
+    }
+    var archived = StateBackupArchive.verify(file);
+    var checked = keep ? archived.into(context.configuration()) : archived;
+    var state = context.environment().stateLocation(checked.configuration());
+    var writer = StateDatabase.ownerPid(state);
+    if (writer.isPresent()) {
+      throw new StorageException.Busy(
+          "%s is in use by process %d; stop that process first"
+              .formatted(state, writer.getAsLong()));
+    }
+    var main = context.file().path();
+    context.confirm("Lumeo's current state will be replaced by %s".formatted(file));
+    var now = context.now();
+    var done = StateBackupArchive.restore(checked, main, context.environment().secrets(), now);
+    var aside = done.putAside().stream().map(Path::toString).toList();
+    return new StateRestoreResult(main.toString(), done.files(), aside);
+  }
+}

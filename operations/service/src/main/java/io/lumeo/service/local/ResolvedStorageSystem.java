@@ -1,0 +1,190 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.ExclusiveSizeCache;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.monitoring.OnDemandMonitoring;
+import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.alerts.DisplayedHealthStatus;
+import io.lumeo.alerts.HealthOverview;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.PoolConfigFiles;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.health.HostShell;
+import io.lumeo.storage.health.RemedyCommandTarget;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// A storage system resolved from an address. If a configuration covers it, manual changes obey
+/// that configuration's limits and go into its audit log.
+///
+/// @param prefix the SYSTEM of its addresses; empty for the default system
+/// @param name its name in messages: its SYSTEM, directory or configured name
+/// @param reader for inventories only; for a pool directory it is created without the configuration
+/// @param state the state directory of `reader`, which may be another user's
+/// @param loadedConfiguration the configuration, if it was read to find the system
+/// @param loader reads the configuration, which requires the YAML parser and a trusted directory
+/// @param otherPrefixes the prefixes to suggest for an unknown name
+public record ResolvedStorageSystem(
+    ProcessEnvironment environment,
+    String prefix,
+    String name,
+    StorageSystem reader,
+    Path state,
+    Optional<Configuration> loadedConfiguration,
+    ConfigurationLoader loader,
+    Supplier<List<String>> otherPrefixes) {
+  /// Makes the system ready for changes.
+  @FunctionalInterface
+  public interface ConfigurationLoader {
+    /// Loads the configuration.
+    ///
+    /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+    /// @throws IOException if the configuration is unreadable or invalid
+    ConfiguredSystem load() throws StorageSystemException, IOException;
+  }
+
+  /// A system with the name, plan journal and locks that its agent uses. Changes made through
+  /// `setup` alone are not recorded.
+  ///
+  /// @param configuration empty if none covers the system
+  public record ConfiguredSystem(ManagedHost setup, Optional<Configuration> configuration) {
+    /// Whether the configuration lists it among its hosts.
+    public boolean isListed() {
+      return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
+    }
+  }
+
+  /// Reads its configuration, but opens no state database.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public ConfiguredSystem configured() throws StorageSystemException, IOException {
+    return loader.load();
+  }
+
+  /// The options that select this system from any working directory.
+  ///
+  /// @param given the options that it was located with
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<String> commandOptions(StorageSystemSelector given)
+      throws StorageSystemException, IOException {
+    var named = ConfigurationFile.of(given.configuration(), environment).path();
+    var other =
+        loadedConfiguration
+            .flatMap(Configuration::file)
+            .filter(it -> !it.equals(named.toAbsolutePath().normalize()));
+    return other.isPresent()
+        ? given.hostArguments(configured().setup().name(), other.get())
+        : given.hostArguments(prefix);
+  }
+
+  /// The configured system as [its installation][HostResolver#installation] sees it.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public ConfiguredSystem open() throws StorageSystemException, IOException {
+    var system = configured();
+    if (system.configuration().isEmpty()) {
+      return system;
+    }
+    var own = new HostResolver(environment).installation(system.configuration().get());
+    return new ConfiguredSystem(own.apply(system.setup()), system.configuration());
+  }
+
+  /// The system's directory. For a pool specified by directory, the configuration is not read,
+  /// since it may be another user's.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Optional<Path> directory() throws StorageSystemException, IOException {
+    return loadedConfiguration.isPresent()
+        ? configured().setup().settings().location().mountDirectory()
+        : StorageAddress.directoryOf(name);
+  }
+
+  /// How the commands of remedies reach it from any directory.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public RemedyCommandTarget commandTarget(StorageSystemSelector given)
+      throws StorageSystemException, IOException {
+    var directory =
+        loadedConfiguration.isEmpty() ? StorageAddress.directoryOf(name) : Optional.<Path>empty();
+    if (directory.isPresent()) {
+      var absolute = directory.get().toAbsolutePath().normalize();
+      return new RemedyCommandTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
+    }
+    return given.catalog().isPresent()
+        ? new RemedyCommandTarget(given.arguments(), HostShell.LOCAL)
+        : configured().setup().settings().commandTarget(commandOptions(given));
+  }
+
+  /// The reason why the server reports no address for a volume; empty if no server is running.
+  ///
+  /// @throws StorageSystemException if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Optional<String> missingAddressReason() throws StorageSystemException, IOException {
+    var pool = directory().filter(PoolDirectoryLocator::containsPool);
+    if (pool.isEmpty()) {
+      return Optional.empty();
+    }
+    return RunningServerInfo.find(pool.get())
+        .map(server ->
+            server.nbdSocket() == null && server.nbdPort() == null
+                ? "its server was started with --nbd none; restart it with --nbd unix"
+                : "its server reports no address while the pool has only snapshots;"
+                    + " clone a snapshot or create a volume");
+  }
+
+  public VolumeNameResolver names(Inventory inventory) {
+    return new VolumeNameResolver(inventory, prefix, name, otherPrefixes)
+        .withTimeSelection(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
+  }
+
+  /// `warning` or `critical` if a pool's usage is worse than its health, otherwise null. Lists must
+  /// be fast, so no configuration is read for this: without one, the defaults apply.
+  public @Nullable String usageLevel(Pool pool) {
+    if (!pool.isThin()) {
+      return null;
+    }
+    var rules =
+        loadedConfiguration.map(OnDemandMonitoring::rules).orElseGet(BuiltInAlertRules::defaults);
+    var level = new HealthOverview(rules, List.of()).usage(pool);
+    return level.compareTo(DisplayedHealthStatus.of(pool.health())) > 0
+        ? JsonRecordMapper.enumName(level)
+        : null;
+  }
+
+  public ExclusiveSizeCache counts(String pool) {
+    return ExclusiveSizeCache.read(state, pool);
+  }
+
+  /// Caches a pool's exclusive space for later listings.
+  ///
+  /// @throws IOException if the state directory is not writable
+  public void saveCounts(String pool, ExclusiveSizeCache counts) throws IOException {
+    var directory = state.toAbsolutePath().getParent();
+    if (directory != null
+        && PoolDirectoryLocator.containsPool(directory)
+        && PoolConfigFiles.ownState(directory).isEmpty()) {
+      throw new StorageException.Denied(
+          "%s is read-only or belongs to another user".formatted(directory));
+    }
+    counts.write(state.toAbsolutePath(), pool);
+  }
+}

@@ -1,0 +1,68 @@
+package io.lumeo.storage.content;
+
+import java.util.List;
+
+/// The result of inspecting a snapshot.
+///
+/// @param checks the outcome of each check, in order
+/// @param copied the files that were copied out
+public record SnapshotInspectionReport(List<CheckOutcome> checks, List<String> copied) {
+
+  /// The verdict of a check.
+  public enum Verdict {
+    PASSED,
+    /// Data is damaged, missing or different.
+    FAILED,
+    /// The check could not be run, so the state of the data is unknown.
+    NOT_VERIFIABLE
+  }
+
+  /// The outcome of one check.
+  ///
+  /// @param noSignature whether it found no known signature: the data is raw, or its signature is
+  ///   damaged
+  public record CheckOutcome(String check, Verdict verdict, String detail, boolean noSignature) {
+    public CheckOutcome(String check, Verdict verdict, String detail) {
+      this(check, verdict, detail, false);
+    }
+
+    /// A check that found no known signature.
+    public static CheckOutcome withoutSignature(String check, Verdict verdict) {
+      return new CheckOutcome(check, verdict, "no known signature was found", true);
+    }
+
+    /// A check that ran.
+    public CheckOutcome(String check, boolean passed, String detail) {
+      this(check, passed ? Verdict.PASSED : Verdict.FAILED, detail);
+    }
+
+    /// Whether the check ran and found no problem.
+    public boolean passed() {
+      return verdict == Verdict.PASSED;
+    }
+  }
+
+  /// The checks with this verdict, in order.
+  public List<CheckOutcome> checksWith(Verdict verdict) {
+    return checks.stream().filter(outcome -> outcome.verdict() == verdict).toList();
+  }
+
+  /// The overall verdict: failed if any check failed, else passed if any passed, else not
+  /// verifiable.
+  public Verdict verdict() {
+    if (!checksWith(Verdict.FAILED).isEmpty()) {
+      return Verdict.FAILED;
+    }
+    return checksWith(Verdict.PASSED).isEmpty() ? Verdict.NOT_VERIFIABLE : Verdict.PASSED;
+  }
+
+  /// Whether there were checks, and none of them found a signature.
+  public boolean recognizedNothing() {
+    return !checks.isEmpty() && checks.stream().allMatch(CheckOutcome::noSignature);
+  }
+
+  /// Whether there were checks, and all of them ran and passed.
+  public boolean passed() {
+    return !checks.isEmpty() && checks.stream().allMatch(CheckOutcome::passed);
+  }
+}
