@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has failed"
           description: "No volume of the pool can be read or written."
-          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nBack up the metadata before a repair: it is small, and a second repair may lose data that the first preserved."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nBack up the metadata before a repair. The backup is small, and a second repair may lose data that the first repair preserved."
       - alert: PoolReadOnly
         expr: "lumeo_thin_pool_state{state=\"ro\"} >= 1"
         labels:
@@ -135,7 +135,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A device's copy of LVM's metadata cannot be read: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The disk is failing, or another program writes to it. If the last good copy is lost, so is the volume group."
+          description: "The disk is failing, or another program writes to it. If the last good copy is lost, the volume group is lost too."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: VolumeFailed
         expr: "lumeo_problem{code=\"volume-failed\"} >= 1"
@@ -313,7 +313,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A missing device has returned after its volume group changed: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Either LVM still treats the device as missing, or it holds stale metadata and possibly the only copy of volumes that were removed with it."
+          description: "LVM may still treat the device as missing. Otherwise the device has stale metadata, and may hold the only copy of volumes that were removed with it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupMetadataStale
         expr: "lumeo_problem{code=\"group-metadata-stale\"} >= 1"
@@ -481,7 +481,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pvmove is running or was interrupted: {{ $labels.object }} on {{ $labels.host }}"
-          description: "If no pvmove is running, one was interrupted, and the affected volumes are locked."
+          description: "The affected volumes are locked. If no pvmove process is running, the move was interrupted."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ClassicSnapshotOfThin
         expr: "lumeo_problem{code=\"classic-snapshot-of-thin\"} >= 1"
@@ -491,7 +491,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A thin volume has a classic snapshot: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Unlike a thin snapshot, it copies overwritten blocks and can overflow. lvcreate creates this type when it is given a size."
+          description: "Unlike a thin snapshot, a classic snapshot copies overwritten blocks and can overflow. lvcreate creates this type when it is given a size."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: TooManyClassicSnapshots
         expr: "lumeo_problem{code=\"too-many-classic-snapshots\"} >= 1"
@@ -511,7 +511,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A snapshot is old and has no hold: {{ $labels.object }} on {{ $labels.host }}"
-          description: "It retains every block that has since changed in its origin. A classic snapshot also slows down writes to its origin."
+          description: "The snapshot retains every block that has since changed in its origin. A classic snapshot also slows down writes to its origin."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotOld
         expr: "lumeo_problem{code=\"snapshot-old\"} >= 2"
@@ -521,7 +521,7 @@ groups:
           threshold: "2"
         annotations:
           summary: "A snapshot is old and has no hold: {{ $labels.object }} on {{ $labels.host }}"
-          description: "It retains every block that has since changed in its origin. A classic snapshot also slows down writes to its origin."
+          description: "The snapshot retains every block that has since changed in its origin. A classic snapshot also slows down writes to its origin."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotFromTheFuture
         expr: "lumeo_problem{code=\"snapshot-from-the-future\"} >= 1"
@@ -691,7 +691,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A metadata snapshot was reserved and not released: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Replaced metadata blocks stay allocated until it is released. If no thin_delta or thin_ls is running, one was interrupted."
+          description: "Replaced metadata blocks stay allocated until the snapshot is released. If no thin_delta or thin_ls is running, an earlier run was interrupted."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolInactive
         expr: "lumeo_problem{code=\"pool-inactive\"} >= 1"
@@ -701,7 +701,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pool is inactive: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Its usage is unknown, and so is whether it can be activated."
+          description: "The pool's usage is unknown. Lumeo cannot tell whether the pool can be activated."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: TrashExpired
         expr: "lumeo_problem{code=\"trash-expired\"} >= 1"
@@ -721,7 +721,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A temporary inspection clone was left behind: {{ $labels.object }} on {{ $labels.host }}"
-          description: "If no inspection is running, one was interrupted. The clone retains blocks of its snapshot."
+          description: "If no inspection is running, an earlier inspection was interrupted. The clone retains blocks of its snapshot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: RepairCopyKept
         expr: "lumeo_problem{code=\"repair-copy-kept\"} >= 1"
@@ -731,7 +731,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The old metadata of a repaired pool still exists: {{ $labels.object }} on {{ $labels.host }}"
-          description: "It is the only way to undo the repair. Keep it until all volumes of the pool have been checked."
+          description: "The old metadata is the only way to undo the repair. Keep it until all volumes of the pool have been checked."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ToolWarning
         expr: "lumeo_problem{code=\"tool-warning\"} >= 1"
@@ -791,7 +791,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A cluster node is down: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The other nodes take over its work, but the cluster tolerates one failure fewer."
+          description: "The other nodes take over its work, but the cluster can now tolerate fewer failures."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DiskFailed
         expr: "lumeo_problem{code=\"disk-failed\"} >= 1"
@@ -901,7 +901,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pool keeps too few replicas: {{ $labels.object }} on {{ $labels.host }}"
-          description: "With only two replicas, or if writes to a single replica are allowed, one failure during a repair loses data."
+          description: "One failure during a repair can lose data if the pool has only two replicas or accepts writes with one."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: FlagLeftSet
         expr: "lumeo_problem{code=\"flag-left-set\"} >= 1"
@@ -961,7 +961,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The snapshots of a volume use a large share of its pool: {{ $labels.object }} on {{ $labels.host }}"
-          description: "They retain every block that has changed since they were taken."
+          description: "The snapshots retain every block that has changed since they were taken."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: VolumeUnused
         expr: "lumeo_problem{code=\"volume-unused\"} >= 1"
@@ -971,7 +971,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume has not been used for months: {{ $labels.object }} on {{ $labels.host }}"
-          description: "It uses space and may no longer be needed."
+          description: "The volume uses space and may no longer be needed."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotStoreFullSoon
         expr: "lumeo_snapshot_cow_time_to_full_seconds{quantile=\"0.1\"} < 86400"
@@ -1008,7 +1008,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "{{ $labels.target }} on {{ $labels.host }} could not be extended"
-          description: "The automatic extension failed, so it continues to fill up."
+          description: "The automatic extension failed, so free space continues to shrink."
           next_steps: "lumeo grow explain --host '{{ $labels.host }}' # read-only\nlumeo doctor --host '{{ $labels.host }}' # read-only\nAdd space or extend manually; the agent retries after the cooldown."
       - alert: AutoExtendBeyondLimit
         expr: "lumeo_thin_pool_extension_over_limit >= 1"
@@ -1027,7 +1027,7 @@ groups:
           threshold: "604800"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }} ({{ $labels.resource }})"
-          description: "Based on past growth, there is a 10 % chance that it is full by then."
+          description: "Based on past growth, there is a 10 % chance that the pool is full by then."
           next_steps: "lumeo forecast '{{ $labels.vg }}/{{ $labels.pool }}' --host '{{ $labels.host }}' # read-only\nPlan an extension, or delete unneeded data."
       - alert: PoolFillingFast
         expr: "lumeo_thin_pool_burn_time_to_full_seconds < 1800"
@@ -1037,7 +1037,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} will be full in {{ $value | humanizeDuration }} at the current rate"
           description: "The write rate is much higher than usual. When the pool is full, writes to all of its volumes fail."
-          next_steps: "iostat -x 5 3 # read-only; run it on host {{ $labels.host }}\nFind and stop the writer, or extend immediately."
+          next_steps: "iostat -x 5 3 # read-only; run it on host {{ $labels.host }}\nFind and stop the process that is writing, or add space immediately."
       - alert: FileSystemFullSoon
         expr: "lumeo_filesystem_time_to_full_seconds{quantile=\"0.1\"} < 604800"
         for: "300s"
@@ -1046,7 +1046,7 @@ groups:
           threshold: "604800"
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }}"
-          description: "Based on past growth, there is a 10 % chance that it is full by then."
+          description: "Based on past growth, there is a 10 % chance that the file system is full by then."
           next_steps: "df -h {{ $labels.mountpoint }} # read-only; run it on host {{ $labels.host }}\nPlan an extension, or delete unneeded data."
       - alert: FileSystemFillingFast
         expr: "lumeo_filesystem_burn_time_to_full_seconds < 1800"
@@ -1056,7 +1056,7 @@ groups:
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} will be full in {{ $value | humanizeDuration }} at the current rate"
           description: "The write rate is much higher than usual. When the file system is full, writes to it fail."
-          next_steps: "lsof -w +D {{ $labels.mountpoint }} # read-only; run it on host {{ $labels.host }}\nFind and stop the writer, or extend immediately."
+          next_steps: "lsof -w +D {{ $labels.mountpoint }} # read-only; run it on host {{ $labels.host }}\nFind and stop the process that is writing, or add space immediately."
       - alert: PolicyMatchesNothing
         expr: "lumeo_policy_volumes < 1"
         for: "900s"
@@ -1075,7 +1075,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Growth rule {{ $labels.rule }} matches nothing on any host"
-          description: "Its intended target may fill up. The rule contains a wrong name, the file system is unmounted or locked, or an earlier rule takes precedence."
+          description: "The pool or volume that the rule should extend may fill up. Possible causes: the rule contains a wrong name, the file system is unmounted or locked, or an earlier rule takes precedence."
           next_steps: "lumeo grow explain # read-only\nlumeo host show # read-only"
       - alert: SnapshotsLeftBehind
         expr: "lumeo_snapshots_left_behind >= 1"
@@ -1085,7 +1085,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Removed policy {{ $labels.policy }} has left {{ $value }} snapshots on {{ $labels.host }}"
-          description: "Their policy is no longer configured, so they use space until they are deleted manually."
+          description: "The policy is no longer configured, so its snapshots use space until they are deleted manually."
           next_steps: "lumeo retention explain --host '{{ $labels.host }}' # read-only\nIf the policy was renamed, restore its old id: snapshots are tied to the id.\nIf the snapshots are not needed, prune them; a dry run lists them first.\nlumeo snapshot prune '{{ $labels.policy }}' --host '{{ $labels.host }}' --dry-run # read-only"
       - alert: SnapshotRunFailed
         expr: "lumeo_policy_failed >= 1"
@@ -1141,7 +1141,7 @@ groups:
         annotations:
           summary: "The newest snapshots that policy {{ $labels.policy }} copied from {{ $labels.host }} to {{ $labels.target }} are {{ $value | humanizeDuration }} old"
           description: "If the host fails, all data written since then is lost."
-          next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix that first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
+          next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
       - alert: HostDown
         expr: "lumeo_host_up < 1"
         for: "120s"

@@ -1,9 +1,9 @@
 package io.lumeo.cli;
 
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.problem.RemedyCommandFormatter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.RemedyCommandFormatter;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.CloseableProgressMonitor;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 ///
 /// @param result `done`, `dry-run`, `refused`, `skipped` or `failed`
 /// @param commands the commands that would run, as argument vectors; empty for a completed
-///     operation
+///   operation
 /// @param exitCode the exit code for this operation alone
 public record OperationResultRow(
     String host,

@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ApiResponse;
-import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.thin.PoolMode;
@@ -84,7 +84,8 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
     var all = new MetricFamilyBuilder<>("export", exports, labels);
     write(
         out,
-        all.gauge("connections", "NBD clients that use the export.", NbdExportView::connectionCount));
+        all.gauge(
+            "connections", "NBD clients that use the export.", NbdExportView::connectionCount));
     // Traffic only of exports that clients use or have used: a pool may have very many idle ones.
     var active =
         exports.stream()

@@ -229,7 +229,8 @@ public final class RestServer implements AutoCloseable {
     /// The groups that describe all routes get the list while it is filled, and read it later.
     private List<ApiRoute> routes() {
       var all = new ArrayList<ApiRoute>();
-      all.addAll(new ServerStatusEndpoints(instance, version, pool, metrics, events, slow, all).routes());
+      all.addAll(
+          new ServerStatusEndpoints(instance, version, pool, metrics, events, slow, all).routes());
       if (accounts != null) {
         var isEncrypted = open != null;
         all.addAll(

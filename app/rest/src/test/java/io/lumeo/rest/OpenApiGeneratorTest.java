@@ -63,7 +63,10 @@ class OpenApiGeneratorTest {
             .toList();
 
     var schemas =
-        at(OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")), "components", "schemas");
+        at(
+            OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")),
+            "components",
+            "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
         .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
@@ -82,7 +85,10 @@ class OpenApiGeneratorTest {
             .toList();
 
     var schemas =
-        at(OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")), "components", "schemas");
+        at(
+            OpenApiGenerator.generate(routes, ServerStatusEndpoints.info("1")),
+            "components",
+            "schemas");
 
     assertThat(at(schemas, "rest.OpenApiGeneratorTest.Trim").get("required"))
         .isEqualTo(List.of("other"));

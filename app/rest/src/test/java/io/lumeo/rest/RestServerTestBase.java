@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
-import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.IoCountersView;
+import io.lumeo.pools.NbdExportView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.ClientTestAccess;

@@ -7,8 +7,8 @@ import io.lumeo.server.cluster.ClusterNodeLog;
 import java.io.IOException;
 
 /// Logback's console appender, except that while there is a [ServerLogFile] everything goes there
-/// and only warnings and errors reach the console too. A [ClusterNodeLog] takes everything. `logback.xml`
-/// names it.
+/// and only warnings and errors reach the console too. A [ClusterNodeLog] takes everything.
+/// `logback.xml` names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   /// Called by Logback.
   public LogAppender() {}

@@ -90,11 +90,13 @@ final class ServerEventPublisher implements MonitoringListener {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
     events.publish(
-        ServerEventBus.Type.SYSTEM, StorageSystemView.of(member, statuses, isServed.test(settings)));
+        ServerEventBus.Type.SYSTEM,
+        StorageSystemView.of(member, statuses, isServed.test(settings)));
   }
 
   /// The first poll publishes no events.
-  private void publishVolumes(Inventory seen, HealthOverview statuses, RemedyCommandTarget commands) {
+  private void publishVolumes(
+      Inventory seen, HealthOverview statuses, RemedyCommandTarget commands) {
     var live =
         seen.volumes().stream().filter(volume -> !VolumeNameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, ServerEventPublisher::version));

@@ -140,7 +140,8 @@ final class UpCommand implements Callable<Integer> {
   }
 
   /// The pool is served with or without an agent.
-  private Optional<ServerAgentRuntime> openOperations(Optional<ServedPool> pool) throws IOException {
+  private Optional<ServerAgentRuntime> openOperations(Optional<ServedPool> pool)
+      throws IOException {
     if (format.isReadOnly()) {
       return Optional.empty();
     }

@@ -11,6 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.StreamSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -83,6 +85,24 @@ final class ApiDocument {
 
   List<Operation> operations() {
     return operations;
+  }
+
+  /// Returns the names that clients can depend on: operations, query parameters, schema fields and
+  /// enum values.
+  SortedSet<String> publicNames() {
+    var names = new TreeSet<String>();
+    for (var operation : operations) {
+      names.add(operation.toString());
+      operation.queries().forEach(query -> names.add(operation + "?" + query));
+    }
+    for (var schema : components.path("schemas").properties()) {
+      for (var field : schema.getValue().path("properties").properties()) {
+        var name = schema.getKey() + "." + field.getKey();
+        names.add(name);
+        field.getValue().findPath("enum").forEach(value -> names.add(name + "=" + value));
+      }
+    }
+    return names;
   }
 
   /// Returns the fields of the request body.

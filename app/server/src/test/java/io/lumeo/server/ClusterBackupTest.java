@@ -16,9 +16,9 @@ import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeSupervisor;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -234,7 +234,8 @@ class ClusterBackupTest {
                     .erasureCodedBytes()
                 > 0;
           });
-      var located = admin.call(master, new ClusterFileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
+      var located =
+          admin.call(master, new ClusterFileRequest.LocateSpans(id, 0), TestTimeouts.HANG);
       var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
 
       cluster.nodes().stop(fragments.getFirst().current().getFirst().node());

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.lumeo.cli.CliConsole;
-import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.HelpLayout;
+import io.lumeo.cli.LumeoCommand;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

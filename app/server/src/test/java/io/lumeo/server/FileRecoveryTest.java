@@ -10,8 +10,8 @@ import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -109,7 +109,8 @@ class FileRecoveryTest {
 
   /// Uploads a file that starts with a forged span header, valid for the segment's next block and
   /// built as the design document specifies.
-  private void forge(ClusterAdminClient admin, ClusterFileStore files, long last) throws IOException {
+  private void forge(ClusterAdminClient admin, ClusterFileStore files, long last)
+      throws IOException {
     var segment = segment(admin, last);
     int offset = Math.ceilDiv(segment.endBytes(), ClusterFixture.BLOCK) * ClusterFixture.BLOCK;
     var bytes = bytes("evil", SPAN + 1);
@@ -139,7 +140,8 @@ class FileRecoveryTest {
         });
   }
 
-  private static void code(ClusterAdminClient admin, ClusterFileStore files, long id) throws IOException {
+  private static void code(ClusterAdminClient admin, ClusterFileStore files, long id)
+      throws IOException {
     var segment = segment(admin, id);
     files.collect((_, _) -> {});
     await()

@@ -3,8 +3,8 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.UserRole;

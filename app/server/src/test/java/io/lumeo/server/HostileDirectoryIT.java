@@ -168,7 +168,8 @@ class HostileDirectoryIT {
       ok("snapshot hold data@monday --dir DIR");
       assertThat(run("snapshot restore data@monday --file f --dry-run --dir DIR").output())
           .contains("copy f to");
-      var located = new StorageSystemLocator(ProcessEnvironment.real(), options.selector()).locate("");
+      var located =
+          new StorageSystemLocator(ProcessEnvironment.real(), options.selector()).locate("");
       system = located.configured().setup().system();
     }
     var data = system.inventory().volume("pool/data").orElseThrow();

@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.state.StateDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -71,7 +71,9 @@ class KilledRunIT {
     try (var database = StateDatabase.open(state.resolve("state.db"))) {
       JobRunHistory.open(database)
           .handledUpTo(
-              RecurringHostJob.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
+              RecurringHostJob.snapshot("hourly"),
+              "local",
+              Instant.now().minus(Duration.ofHours(2)));
     }
   }
 

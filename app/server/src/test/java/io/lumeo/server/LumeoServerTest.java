@@ -14,9 +14,9 @@ import io.lumeo.copies.SnapshotCopyRequest;
 import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.NbdExportView;
-import io.lumeo.pools.IoCountersView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.RunningServerInfo;
@@ -579,7 +579,8 @@ class LumeoServerTest extends LumeoServerTestBase {
               () -> LumeoServer.start(options(served, nbd ? taken : free, nbd ? free : taken)))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("%s cannot listen on 127.0.0.1:%d", what, taken.getPort())
-          .hasMessageEndingWith("choose another port (for example %s %d)", option, taken.getPort() + 1);
+          .hasMessageEndingWith(
+              "choose another port (for example %s %d)", option, taken.getPort() + 1);
     }
     assertThat(served).doesNotExist();
   }

@@ -188,8 +188,7 @@ class NodeApiIT {
 
   @Test
   @Order(4)
-  void dailyCheckReportsLastHourErrorsAndSendsMail(@TempDir Path bin)
-      throws IOException {
+  void dailyCheckReportsLastHourErrorsAndSendsMail(@TempDir Path bin) throws IOException {
     var logs = Files.createDirectory(directory.resolve("logs"));
     var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
     var now = LocalDateTime.now(ZoneId.systemDefault());
@@ -422,7 +421,8 @@ class NodeApiIT {
   private Repaired repaired() throws IOException {
     try (var client = ClusterAdminClient.open(cluster.nodes().credentials())) {
       var status =
-          client.call(new ClusterAdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
+          client.call(
+              new ClusterAdminRequest.GetStatus(false), TestTimeouts.HANG, TestTimeouts.HANG);
       return new Repaired(status.masters().term(), status.healing().repairedReplicas());
     }
   }

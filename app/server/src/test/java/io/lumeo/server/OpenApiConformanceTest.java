@@ -56,6 +56,17 @@ class OpenApiConformanceTest {
     server.close();
   }
 
+  /// Most of these names derive from Java names, so a refactoring could break clients.
+  /// `-Drewrite=true` records additions, but never accepts a removal.
+  @Test
+  void releasedNamesAreNeitherRemovedNorRenamed() throws IOException {
+    var file = RepositoryPaths.path(Path.of("app/server/src/test/resources/released-api.txt"));
+    assertThat(document.publicNames()).containsAll(Files.readAllLines(file));
+    if (Boolean.getBoolean("rewrite")) {
+      Files.write(file, document.publicNames());
+    }
+  }
+
   @Test
   void allThatIsServedIsDescribedAndAllThatIsDescribedIsServed() {
     assertThat(document.operations())

@@ -61,7 +61,8 @@ class PinnedVolumesTest {
         .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
   }
 
-  private static DatanodeStatus.@Nullable TierUsage tier(ClusterAdminClient admin) throws IOException {
+  private static DatanodeStatus.@Nullable TierUsage tier(ClusterAdminClient admin)
+      throws IOException {
     return admin
         .call(new ClusterAdminRequest.GetStatus(false))
         .datanodes()

@@ -8,8 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RemediesApiTest {
   @Test
-  void remedyIsShownThenAppliedOnceByAuthorizedUser(@TempDir Path directory)
-      throws Exception {
+  void remedyIsShownThenAppliedOnceByAuthorizedUser(@TempDir Path directory) throws Exception {
     try (var server = new ServerFixture(directory)) {
       var alert = server.awaitAlert();
       var pool = server.own("GET", "/api/v1/systems/local/pools/" + alert.get("subject"), "");

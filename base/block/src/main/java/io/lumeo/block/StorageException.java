@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// An expected failure of a device or pool, with one subclass per cause. The message is one line
 /// that gives the failure, its subject, the reason and a fix. Any other [IOException] comes from
 /// the operating system.
-public abstract sealed class StorageException extends IOException implements ProblemDescribingException {
+public abstract sealed class StorageException extends IOException
+    implements ProblemDescribingException {
   private static final long serialVersionUID = 1;
   private final transient Problem problem;
 

@@ -53,7 +53,8 @@ final class PrefetchingCommandRunner implements CommandRunner {
     var result =
         transport.run(
             new RemoteCommandTimeoutWrapper(HostCommand.of(programs).withTimeout(deadline), sudo),
-            new RemoteCommandTimeoutWrapper(HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo)
+            new RemoteCommandTimeoutWrapper(
+                    HostCommand.of("sh", "-c", script).withTimeout(deadline), sudo)
                 .arguments());
     return new PrefetchingCommandRunner(host, results(batchable, result, marker));
   }

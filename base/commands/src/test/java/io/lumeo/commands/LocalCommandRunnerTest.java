@@ -258,7 +258,8 @@ class LocalCommandRunnerTest {
         """);
     Files.setPosixFilePermissions(sudo, PosixFilePermissions.fromString("rwx------"));
     var wrapper =
-        new RemoteCommandTimeoutWrapper(HostCommand.of("sleep", "60").withTimeout(Duration.ofMillis(800)), true);
+        new RemoteCommandTimeoutWrapper(
+            HostCommand.of("sleep", "60").withTimeout(Duration.ofMillis(800)), true);
     var line = wrapper.arguments();
     assertThat(line).startsWith("sudo", "-n", "--", "env", "-i").endsWith("1", "sleep", "60");
     line.set(0, sudo.toString());

@@ -7,8 +7,8 @@ public interface ProblemDescribingException {
   /// The code, the message without its remedies, and the remedies.
   Problem problem();
 
-  /// Converts any failure to a problem. An exception that is not a `ProblemDescribingException` counts as an I/O
-  /// error.
+  /// Converts any failure to a problem. An exception that is not a `ProblemDescribingException`
+  /// counts as an I/O error.
   static Problem problemOf(Throwable failure) {
     return failure instanceof ProblemDescribingException source
         ? source.problem()

@@ -6,8 +6,8 @@ import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import java.io.IOException;
 import java.io.InputStream;
@@ -185,7 +185,9 @@ final class FuseDirectoryTree {
   }
 
   private List<FileVersion> firstIn(String prefix, int count) throws IOException {
-    return files.list(new FileListingQuery(FileListingQuery.Scope.CURRENT, prefix, "", "", 0, count)).files();
+    return files
+        .list(new FileListingQuery(FileListingQuery.Scope.CURRENT, prefix, "", "", 0, count))
+        .files();
   }
 
   private Set<String> beingWritten(String prefix) {

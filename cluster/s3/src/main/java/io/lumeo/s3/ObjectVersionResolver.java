@@ -95,7 +95,8 @@ final class ObjectVersionResolver {
       return files.version(parseId(version)).filter(it -> it.path().equals(path)).stream().toList();
     }
     var found = new ArrayList<FileVersion>();
-    for (var query = FileListingQuery.of(FileListingQuery.Scope.VERSIONS, path, ""); query != null; ) {
+    for (var query = FileListingQuery.of(FileListingQuery.Scope.VERSIONS, path, "");
+        query != null; ) {
       var page = files.list(query);
       page.files().stream()
           .filter(file -> file.path().equals(path) && versioning.isNull(file))

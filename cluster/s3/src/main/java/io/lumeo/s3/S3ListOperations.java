@@ -110,7 +110,9 @@ final class S3ListOperations {
     var delimiter = request.parameter("delimiter").orElse("");
     var encoding = S3KeyEncoding.of(request);
     int limit =
-        Math.min(request.intParameter("max-keys", FileListingQuery.MAX_LIMIT), FileListingQuery.MAX_LIMIT);
+        Math.min(
+            request.intParameter("max-keys", FileListingQuery.MAX_LIMIT),
+            FileListingQuery.MAX_LIMIT);
     var after = afterKey.isEmpty() ? "" : call.bucket() + "/" + afterKey;
     var page =
         limit == 0

@@ -60,7 +60,8 @@ class BucketManagerTest {
                   case "property" -> Optional.empty();
                   case "rules" -> List.of(DirectoryStorageRule.DEFAULT);
                   case "list" ->
-                      new FileListingPage(RecordSamples.of(FileVersion.class), List.of(), null, false);
+                      new FileListingPage(
+                          RecordSamples.of(FileVersion.class), List.of(), null, false);
                   default -> throw new ClusterException(code, "refused");
                 });
     return new BucketManager((VersionedFileStore) files, InstantSource.system());

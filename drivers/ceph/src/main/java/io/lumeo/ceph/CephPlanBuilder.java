@@ -158,7 +158,9 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
     } else if (item.isSnapshot() || image.snapshots().isEmpty()) {
       addRemoveStep(item, removeCommand(client, item.spec()));
       var holder = listing.imageOf(item);
-      if (item.isSnapshot() && RbdNamespaceListing.isHidden(holder) && image.snapshots().size() == 1) {
+      if (item.isSnapshot()
+          && RbdNamespaceListing.isHidden(holder)
+          && image.snapshots().size() == 1) {
         addRemoveStep(holder, removeCommand(client, holder.spec()));
       }
     } else {
@@ -333,7 +335,11 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
 
   /// Adds an irreversible step on an existing volume.
   void step(
-      String title, CephPlanStep.Action action, RbdVolume item, Object value, List<String> arguments) {
+      String title,
+      CephPlanStep.Action action,
+      RbdVolume item,
+      Object value,
+      List<String> arguments) {
     step(
         title,
         new CephPlanStep(
@@ -350,7 +356,8 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   }
 
   /// @throws OutOfSpace if the pool is full and a step would block
-  ExecutablePlan<CephPlanStep> finish(String system, Change change, long sequence) throws OutOfSpace {
+  ExecutablePlan<CephPlanStep> finish(String system, Change change, long sequence)
+      throws OutOfSpace {
     var namespace = listing.namespace();
     if (!(change instanceof Change.ExtendPoolData)) {
       checkFreeSpace();
@@ -361,7 +368,10 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
   /// Labels and names are stored in an image's own pool; only its data is in the data pool.
   private void checkFreeSpace() throws OutOfSpace {
     var actions =
-        steps().stream().map(CephPlanStep::action).filter(it -> it != CephPlanStep.Action.REMOVE).toList();
+        steps().stream()
+            .map(CephPlanStep::action)
+            .filter(it -> it != CephPlanStep.Action.REMOVE)
+            .toList();
     var written = new ArrayList<OsdMap.RadosPool>();
     if (!actions.isEmpty()) {
       shared.listings.forEach(it -> written.add(it.namespace().pool()));

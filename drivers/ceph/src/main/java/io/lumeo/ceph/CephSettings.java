@@ -81,7 +81,8 @@ record CephSettings(
   }
 
   /// Volumes are inspected on the host that runs the Ceph tools.
-  VolumeFileSystemInspector inspector(VolumeFileSystemInspector here) throws StorageSystemException {
+  VolumeFileSystemInspector inspector(VolumeFileSystemInspector here)
+      throws StorageSystemException {
     return client.isEmpty() && !sudo ? here : here.forHost(client.isEmpty() ? null : client, sudo);
   }
 

@@ -195,7 +195,8 @@ final class CephStateReader {
             new RbdVolume(namespace, item.image(), item.snapshot(), label(namespace, item.key())));
       }
     }
-    return new RbdNamespaceListing(namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
+    return new RbdNamespaceListing(
+        namespace, all, List.of(), seen.unreadable(), seen.isNameTaken());
   }
 
   private RbdVolumeLabel label(RbdNamespace namespace, String key) throws StorageSystemException {

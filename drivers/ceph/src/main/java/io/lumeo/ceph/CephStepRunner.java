@@ -119,8 +119,8 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
   private Optional<RbdVolume> published(CephPlanStep rename) {
     var uuids =
         draft.steps().stream()
-            .filter(
-                it -> it.action() == CephPlanStep.Action.LABEL && it.targets().equals(rename.targets()))
+            .filter(it ->
+                it.action() == CephPlanStep.Action.LABEL && it.targets().equals(rename.targets()))
             .flatMap(it -> RbdVolumeLabel.fromJson(it.value()).map(RbdVolumeLabel::uuid).stream())
             .toList();
     return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
@@ -224,7 +224,8 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
     refreshUnderLease(step);
     var item =
         find(step)
-            .filter(it -> step.action() == CephPlanStep.Action.LABEL || it.path().equals(step.path()));
+            .filter(
+                it -> step.action() == CephPlanStep.Action.LABEL || it.path().equals(step.path()));
     if (item.isEmpty()) {
       return isPartiallyRemoved(step)
           ? Optional.empty()
@@ -313,7 +314,8 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
             .formatted(spec(step, path)));
   }
 
-  private void verifyConsistent(CephPlanStep step) throws StepFailedException, StorageSystemException {
+  private void verifyConsistent(CephPlanStep step)
+      throws StepFailedException, StorageSystemException {
     int last = step.targets().size() - 1;
     for (var target :
         step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
@@ -358,7 +360,8 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
     }
   }
 
-  private HostCommand command(CephPlanStep step, List<String> arguments) throws StorageSystemException {
+  private HostCommand command(CephPlanStep step, List<String> arguments)
+      throws StorageSystemException {
     var line = new ArrayList<>(arguments);
     if (line.contains(CephPlanStep.NEW_KEY)) {
       line.set(line.indexOf(CephPlanStep.NEW_KEY), keyOfNew(step));

@@ -12,9 +12,9 @@ import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -329,8 +329,8 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 
@@ -355,7 +355,8 @@ final class CephStorageSystem implements StorageSystem {
     return planFromCurrentState(change, newPlanId(), mapFor(change)).draft().plan();
   }
 
-  private record PlanningResult(List<RbdNamespaceListing> listings, ExecutablePlan<CephPlanStep> draft) {}
+  private record PlanningResult(
+      List<RbdNamespaceListing> listings, ExecutablePlan<CephPlanStep> draft) {}
 
   private PlanningResult planFromCurrentState(Change change, PlanId id, OsdMap map)
       throws StorageSystemException {
@@ -392,7 +393,11 @@ final class CephStorageSystem implements StorageSystem {
   }
 
   private ExecutablePlan<CephPlanStep> draft(
-      Change change, PlanId id, OsdMap map, List<RbdNamespaceListing> listings, RbdImageUsageProbe probe)
+      Change change,
+      PlanId id,
+      OsdMap map,
+      List<RbdNamespaceListing> listings,
+      RbdImageUsageProbe probe)
       throws StorageSystemException {
     var builder = new CephPlanBuilder(id, client, probe, locks.inspectorTag(), listings);
     new CephPlanner(builder, probe).plan(change);

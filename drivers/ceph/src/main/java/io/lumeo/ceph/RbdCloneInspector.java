@@ -21,7 +21,10 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeFileSy
   private static final Duration WATCHER_TIMEOUT = Duration.ofSeconds(45);
 
   SnapshotInspectionReport inspectClone(
-      String inspection, RbdVolume clone, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      RbdVolume clone,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     var socket = directory(inspection) + "/nbd";
     client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
@@ -61,7 +64,10 @@ record RbdCloneInspector(CephClient client, CephStateReader reader, VolumeFileSy
 
   @Override
   public SnapshotInspectionReport inspect(
-      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      String address,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     return host.inspect(inspection, address, request, progress);
   }

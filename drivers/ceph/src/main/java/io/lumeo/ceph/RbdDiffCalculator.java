@@ -101,7 +101,8 @@ record RbdDiffCalculator(CephClient client) {
 
   /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
   /// data written both before and after it.
-  List<ReclaimableSnapshotSpace> spaces(RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
+  List<ReclaimableSnapshotSpace> spaces(
+      RbdNamespaceListing listing, RbdVolume image, ProgressMonitor progress)
       throws StorageSystemException {
     var line =
         new ArrayList<>(

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// reader, as in previews, it uses only the listing.
 ///
 /// @param mappings keyed by spec
-record RbdImageUsageProbe(@Nullable CephStateReader reader, Map<String, RbdDeviceMapping> mappings) {
+record RbdImageUsageProbe(
+    @Nullable CephStateReader reader, Map<String, RbdDeviceMapping> mappings) {
   Optional<RbdDeviceMapping> mapping(RbdVolume item) {
     return RbdDeviceMapping.of(item, mappings);
   }

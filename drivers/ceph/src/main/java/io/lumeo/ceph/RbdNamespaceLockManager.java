@@ -76,7 +76,10 @@ record RbdNamespaceLockManager(
 
   private RbdNamespaceLease lease(RbdNamespace namespace) throws StorageSystemException {
     return RbdNamespaceLease.acquire(
-        client, namespace, new RbdNamespaceLease.LeaseHolder(cookie(namespace), LEASE_TIMEOUT), clock);
+        client,
+        namespace,
+        new RbdNamespaceLease.LeaseHolder(cookie(namespace), LEASE_TIMEOUT),
+        clock);
   }
 
   private String cookie(RbdNamespace namespace) throws CommandFailed {

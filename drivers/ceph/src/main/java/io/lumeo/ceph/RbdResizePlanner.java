@@ -53,7 +53,8 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     }
     var line =
         new ArrayList<>(
-            ShellWrapperScripts.afterResize(probe.mapping(volume).orElseThrow().device(), sizeBytes));
+            ShellWrapperScripts.afterResize(
+                probe.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growCommand);
     builder.step(
         "grow the file system of '%s'".formatted(volume.name()),

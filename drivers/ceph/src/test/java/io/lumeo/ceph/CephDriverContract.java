@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
@@ -192,7 +192,8 @@ abstract class CephDriverContract {
 
     assertThat(ceph.system().snapshotSpace(pool))
         .contains(
-            new ReclaimableSnapshotSpace(first, 4 * MIB, 4 * MIB), new ReclaimableSnapshotSpace(second, 0, 4 * MIB));
+            new ReclaimableSnapshotSpace(first, 4 * MIB, 4 * MIB),
+            new ReclaimableSnapshotSpace(second, 0, 4 * MIB));
     assertThat(ceph.system().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
         .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
   }

@@ -550,8 +550,7 @@ class CephPlansTest {
   }
 
   @Test
-  void deltaBatchesShareOneExportAndOtherRangesUseFullExport()
-      throws StorageSystemException {
+  void deltaBatchesShareOneExportAndOtherRangesUseFullExport() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     ceph.snapshot(db, "tuesday");
     var tuesday = ceph.volume("rbd/tuesday").uuid();

@@ -8,15 +8,15 @@ import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.execution.HungCommandDetector;
 import io.lumeo.lvm.execution.LvmBackupStatus;
-import io.lumeo.lvm.execution.LvmStepRunner;
 import io.lumeo.lvm.execution.LvmMetadataBackupPruner;
+import io.lumeo.lvm.execution.LvmStepRunner;
 import io.lumeo.lvm.health.DeviceFaultDetector;
 import io.lumeo.lvm.health.LvmHealthCheck;
 import io.lumeo.lvm.inventory.DeviceNameResolver;
-import io.lumeo.lvm.inventory.LvmHostStateCache;
 import io.lumeo.lvm.inventory.LayeredMountFinder;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmHostState.VolumeContent;
+import io.lumeo.lvm.inventory.LvmHostStateCache;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.lvm.plan.EncryptionPlanner;
@@ -25,9 +25,9 @@ import io.lumeo.lvm.plan.LvmChangeValidator;
 import io.lumeo.lvm.plan.LvmNameValidator;
 import io.lumeo.lvm.plan.LvmPlanBuilder;
 import io.lumeo.lvm.plan.LvmPlanContext;
-import io.lumeo.lvm.plan.LvmPlanner;
-import io.lumeo.lvm.plan.LvmPlanStep;
 import io.lumeo.lvm.plan.LvmPlanInputs;
+import io.lumeo.lvm.plan.LvmPlanStep;
+import io.lumeo.lvm.plan.LvmPlanner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.VolumeGroupRow;
@@ -43,9 +43,9 @@ import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -131,7 +131,8 @@ public final class LvmStorageSystem implements StorageSystem {
 
     this.rules = rules;
     this.planner = new LvmPlanner(name, rules);
-    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), LvmPlanStep.class);
+    this.journal =
+        new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), LvmPlanStep.class);
     this.locks = new PoolLockManager(stateDirectory.resolve("locks").resolve(name));
     this.metadataSnapshots =
         new MetadataSnapshotManager(
@@ -397,7 +398,8 @@ public final class LvmStorageSystem implements StorageSystem {
   }
 
   /// Gathers the planning inputs that are not part of the host's LVM state.
-  private LvmPlanInputs planInputs(Change change, LvmHostState state) throws StorageSystemException {
+  private LvmPlanInputs planInputs(Change change, LvmHostState state)
+      throws StorageSystemException {
     return switch (change) {
       case Change.AddDevices c -> new LvmPlanInputs(probe(c.devices()), Set.of(), Map.of());
       case Change.RestoreGroupMetadata c ->
@@ -416,7 +418,8 @@ public final class LvmStorageSystem implements StorageSystem {
     };
   }
 
-  private LvmPlanInputs snapshotInputs(String uuid, LvmHostState state) throws StorageSystemException {
+  private LvmPlanInputs snapshotInputs(String uuid, LvmHostState state)
+      throws StorageSystemException {
     var origin = state.report().volume(uuid);
     var thick = origin.filter(volume -> !volume.isThin());
     return new LvmPlanInputs(
@@ -716,8 +719,8 @@ public final class LvmStorageSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     commands.checkNotStuck();
     var id = newId();
     // The lock tells others that the clone is not a leftover.
@@ -730,7 +733,8 @@ public final class LvmStorageSystem implements StorageSystem {
     }
   }
 
-  private SnapshotInspectionReport inspect(PlanId id, SnapshotInspectionRequest request, ProgressMonitor progress)
+  private SnapshotInspectionReport inspect(
+      PlanId id, SnapshotInspectionRequest request, ProgressMonitor progress)
       throws StorageSystemException {
     reader.invalidateSettings();
     var context = context(request.snapshot(), id);
@@ -797,7 +801,8 @@ public final class LvmStorageSystem implements StorageSystem {
     var device =
         context.device(isClone ? InspectionClonePlanner.cloneName(context.id()) : snapshot.name());
     var inspection = inspection(context.id().text());
-    DeviceFileSystemInspector.KeyFileResolver key = () -> EncryptionPlanner.keyFileOf(context, snapshot);
+    DeviceFileSystemInspector.KeyFileResolver key =
+        () -> EncryptionPlanner.keyFileOf(context, snapshot);
     var sectorBytes = VolumeTags.sectorSizeIn(snapshot.tags());
     if (!isClone || sectorBytes.isEmpty()) {
       return inspection.inspect(device, key, isClone, request, progress);

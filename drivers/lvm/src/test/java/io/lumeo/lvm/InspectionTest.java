@@ -202,7 +202,8 @@ class InspectionTest {
       Verdict verdict, String type, String command, int exit, String output)
       throws StorageSystemException {
     var request =
-        new SnapshotInspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(
+            thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
     assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
   }
@@ -345,7 +346,8 @@ class InspectionTest {
           inside.whenItRuns("dmsetup", () -> inspected().open = false);
         });
     var request =
-        new SnapshotInspectionRequest(snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(
+            snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
     assertThat(system().inspect(request, ProgressMonitor.none()).passed()).isTrue();
     nothingIsLeft();
   }

@@ -42,7 +42,8 @@ class ThirdPartyLayoutsTest {
   void open() {
     var clock = InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z"));
     system =
-        new LvmStorageSystem("host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
+        new LvmStorageSystem(
+            "host", host, directory, LvmDriverConfig.defaults(), clock, new Random(1));
   }
 
   @ParameterizedTest

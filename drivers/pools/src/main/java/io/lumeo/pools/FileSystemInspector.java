@@ -23,7 +23,10 @@ public interface FileSystemInspector {
   /// @throws StorageSystemException if the inspection is unsupported or fails
   /// @throws IOException if the device cannot be accessed
   SnapshotInspectionReport inspect(
-      String inspection, BlockDevice device, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      BlockDevice device,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException, IOException;
 
   /// Removes what an interrupted inspection has left on the host.

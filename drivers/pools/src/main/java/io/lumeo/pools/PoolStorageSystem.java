@@ -15,9 +15,9 @@ import io.lumeo.storage.StorageSystemException.StalePlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.naming.SnapshotAliasMapper;
@@ -497,8 +497,8 @@ public final class PoolStorageSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections().inspect(request, progress);
   }
 

@@ -90,7 +90,9 @@ class PoolHandleTest {
     assertThat(map.parts()).hasSize(128);
     assertThat(map.parts().subList(0, 3))
         .containsExactly(
-            new AllocationMapRegion(2 * BLOCK), new AllocationMapRegion(BLOCK), new AllocationMapRegion(0));
+            new AllocationMapRegion(2 * BLOCK),
+            new AllocationMapRegion(BLOCK),
+            new AllocationMapRegion(0));
     assertThat(pool.allocation(1).parts()).containsExactly(new AllocationMapRegion(3 * BLOCK));
     assertThatThrownBy(() -> pool.allocation(0)).hasMessageContaining("between 1 and 4096");
   }

@@ -53,7 +53,10 @@ class PoolInspectionTest {
 
     @Override
     public SnapshotInspectionReport inspect(
-        String inspection, BlockDevice device, SnapshotInspectionRequest wanted, ProgressMonitor progress)
+        String inspection,
+        BlockDevice device,
+        SnapshotInspectionRequest wanted,
+        ProgressMonitor progress)
         throws StorageSystemException, IOException {
       assertThat(another().unfinishedPlans()).as("others see that somebody is at it").isEmpty();
       if (fails) {
@@ -80,7 +83,8 @@ class PoolInspectionTest {
     pool.createUnmanaged("v");
     pool.write("v", 5);
     request =
-        new SnapshotInspectionRequest(pool.snapshot("v", "s"), true, List.of(), Map.of(), List.of(), null);
+        new SnapshotInspectionRequest(
+            pool.snapshot("v", "s"), true, List.of(), Map.of(), List.of(), null);
     pool.write("v", 6);
   }
 

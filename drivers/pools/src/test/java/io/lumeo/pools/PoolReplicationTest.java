@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.StorageSystemException.Refused;
@@ -130,7 +130,8 @@ class PoolReplicationTest {
     here.apply(new Change.CreateVolume(here.pool(), "v", 12 * MIB, new TreeSet<>()));
   }
 
-  private SnapshotCopyResult copy(Volume snapshot, ProgressMonitor progress) throws StorageSystemException {
+  private SnapshotCopyResult copy(Volume snapshot, ProgressMonitor progress)
+      throws StorageSystemException {
     return new SnapshotCopier(
             here.system,
             there.system,

@@ -203,7 +203,12 @@ public final class BTreeLoader {
   private static boolean isEqual(byte[] node, byte[] other) {
     return BTreeNode.flags(node) == BTreeNode.flags(other)
         && Arrays.equals(
-            node, MetadataBlockHeader.BYTES, node.length, other, MetadataBlockHeader.BYTES, other.length);
+            node,
+            MetadataBlockHeader.BYTES,
+            node.length,
+            other,
+            MetadataBlockHeader.BYTES,
+            other.length);
   }
 
   private long store(byte[] node) throws IOException {

@@ -266,7 +266,8 @@ public final class DiskSpaceMap {
     while (true) {
       long location = (long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap);
       try {
-        int count = SpaceMapBitmap.get(transaction.bytes(location, MetadataBlockKind.BITMAP), entry);
+        int count =
+            SpaceMapBitmap.get(transaction.bytes(location, MetadataBlockKind.BITMAP), entry);
         if ((long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap) == location) {
           return count;
         }

@@ -1,9 +1,9 @@
 package io.lumeo.persistentdata;
 
-import static io.lumeo.persistentdata.MetadataBlockHeader.BLOCK_NUMBER;
-import static io.lumeo.persistentdata.MetadataBlockHeader.CHECKSUM;
 import static io.lumeo.persistentdata.LittleEndian.U32;
 import static io.lumeo.persistentdata.LittleEndian.U64;
+import static io.lumeo.persistentdata.MetadataBlockHeader.BLOCK_NUMBER;
+import static io.lumeo.persistentdata.MetadataBlockHeader.CHECKSUM;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;

@@ -94,7 +94,8 @@ public final class SpaceMapChecker {
       throws IOException {
     boolean inOverflow = bitmapsInOverflow.get(bitmap);
     long first = (long) bitmap * ENTRIES;
-    for (long word : SpaceMapBitmap.toLongs(transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP))) {
+    for (long word :
+        SpaceMapBitmap.toLongs(transaction.bytes(bitmaps[bitmap], MetadataBlockKind.BITMAP))) {
       long end = Math.min(blockCount, first + SpaceMapBitmap.ENTRIES_PER_WORD);
       if (inOverflow || word != seen.word(first) || SpaceMapBitmap.overflowing(word) != 0) {
         for (long block = first; block < end; block++) {

@@ -40,7 +40,8 @@ public final class BlockCacheLincheckTest {
     var bytes = new byte[VALUE + Integer.BYTES];
     MetadataBlockHeader.setBlockNumber(bytes, block);
     LittleEndian.setInt(bytes, VALUE, value);
-    return new MetadataCacheFrame(block, MetadataBlockKind.BITMAP, bytes, MetadataCacheFrame.COMMITTED);
+    return new MetadataCacheFrame(
+        block, MetadataBlockKind.BITMAP, bytes, MetadataCacheFrame.COMMITTED);
   }
 
   @Operation

@@ -260,6 +260,7 @@ class MetadataSpaceMapTest {
     SpaceMapBitmap.set(bitmap, 2, 3);
 
     assertThat(bitmap[MetadataBlockHeader.BYTES]).isEqualTo((byte) 0b11_01_10);
-    assertThat(Arrays.copyOfRange(bitmap, MetadataBlockHeader.BYTES + 1, bitmap.length)).containsOnly(0);
+    assertThat(Arrays.copyOfRange(bitmap, MetadataBlockHeader.BYTES + 1, bitmap.length))
+        .containsOnly(0);
   }
 }

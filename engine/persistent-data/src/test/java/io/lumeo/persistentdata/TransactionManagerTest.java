@@ -67,7 +67,8 @@ class TransactionManagerTest {
     var root = commit(transaction);
 
     var bytes =
-        TransactionManager.open(disk, root, CACHE_BYTES).read(block.block(), MetadataBlockKind.SUPERBLOCK);
+        TransactionManager.open(disk, root, CACHE_BYTES)
+            .read(block.block(), MetadataBlockKind.SUPERBLOCK);
 
     assertThat(bytes.get(LittleEndian.U64, 100)).isEqualTo(42);
     assertThat(bytes.isReadOnly()).isTrue();
@@ -105,7 +106,8 @@ class TransactionManagerTest {
 
     assertThat(shadow.block()).isNotEqualTo(original.block());
     var reopened = TransactionManager.open(disk, sealed.metadataRoot(), CACHE_BYTES);
-    assertThat(SpaceMapBitmap.get(reopened.bytes(original.block(), MetadataBlockKind.BITMAP), 7)).isOne();
+    assertThat(SpaceMapBitmap.get(reopened.bytes(original.block(), MetadataBlockKind.BITMAP), 7))
+        .isOne();
   }
 
   @Test
@@ -182,7 +184,8 @@ class TransactionManagerTest {
 
     disk.inject(DiskFault.NONE);
     var reopened = TransactionManager.open(disk, root, CACHE_BYTES);
-    assertThat(reopened.read(block.block(), MetadataBlockKind.SUPERBLOCK).get(LittleEndian.U64, 100))
+    assertThat(
+            reopened.read(block.block(), MetadataBlockKind.SUPERBLOCK).get(LittleEndian.U64, 100))
         .isOne();
   }
 

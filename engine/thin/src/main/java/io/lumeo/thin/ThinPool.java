@@ -417,9 +417,9 @@ public final class ThinPool implements Closeable {
     rollBack(target, source, null, _ -> {});
   }
 
-  /// Like [#rollBack(ThinDeviceId, ThinDeviceId)], and atomically switches open handles to the size and
-  /// external origin of the new content. Durable on return. If the commit fails, the content, size
-  /// and origin are unchanged.
+  /// Like [#rollBack(ThinDeviceId, ThinDeviceId)], and atomically switches open handles to the size
+  /// and external origin of the new content. Durable on return. If the commit fails, the content,
+  /// size and origin are unchanged.
   ///
   /// @param displaced a new device that receives the old content of `target`, to be [deleted
   ///   incrementally][#deleteIncrementally]; null drops that content in the same update
@@ -448,7 +448,10 @@ public final class ThinPool implements Closeable {
   }
 
   private void rollBack(
-      ThinDeviceId target, ThinDeviceId source, @Nullable ThinDeviceId displaced, Consumer<ThinDeviceState> whenOpen)
+      ThinDeviceId target,
+      ThinDeviceId source,
+      @Nullable ThinDeviceId displaced,
+      Consumer<ThinDeviceState> whenOpen)
       throws IOException {
     change(
         List.of(target, source),
@@ -509,7 +512,8 @@ public final class ThinPool implements Closeable {
   /// @throws StorageException.Busy if it is open
   /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
   ///   occurs
-  public boolean deleteIncrementally(ThinDeviceId id, PoolProgressMonitor progress) throws IOException {
+  public boolean deleteIncrementally(ThinDeviceId id, PoolProgressMonitor progress)
+      throws IOException {
     var device = underMetadataLock(now -> now.beginDeletion(id));
     try {
       if (!unmapExclusive(device, progress)) {
@@ -984,7 +988,8 @@ public final class ThinPool implements Closeable {
 
   /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
   /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
-  private void change(Collection<ThinDeviceId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
+  private void change(
+      Collection<ThinDeviceId> quiesced, SpaceEstimate estimate, MetadataUpdate change)
       throws IOException {
     state.requireChangeable();
     commits.throttleDirtyMetadata();

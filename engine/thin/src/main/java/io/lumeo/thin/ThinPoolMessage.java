@@ -61,7 +61,8 @@ public sealed interface ThinPoolMessage {
     }
   }
 
-  private static ThinDeviceId id(List<String> tokens, int index, int count) throws StorageException {
+  private static ThinDeviceId id(List<String> tokens, int index, int count)
+      throws StorageException {
     return ThinDeviceId.of(number(tokens, index, count));
   }
 

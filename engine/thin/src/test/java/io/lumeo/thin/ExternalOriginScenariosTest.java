@@ -61,7 +61,10 @@ class ExternalOriginScenariosTest {
           scenario
               .pool()
               .openDevice(
-                  new ThinDeviceId(0), deviceBytes, false, new ReadOnlyDevice(origin, "the origin"));
+                  new ThinDeviceId(0),
+                  deviceBytes,
+                  false,
+                  new ReadOnlyDevice(origin, "the origin"));
       byte[] expected = through.clone();
       assertThat(ThinPoolFixture.read(device)).isEqualTo(expected);
       for (int step = 0; step < 60; step++) {
@@ -154,7 +157,8 @@ class ExternalOriginScenariosTest {
     try (var scenario = new ThinPoolFixture(8)) {
       BlockDevice inside = scenario.create(0, 2);
       scenario.pool().createThin(new ThinDeviceId(1));
-      assertThatThrownBy(() -> scenario.pool().openDevice(new ThinDeviceId(1), BLOCK, false, inside))
+      assertThatThrownBy(
+              () -> scenario.pool().openDevice(new ThinDeviceId(1), BLOCK, false, inside))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("same pool");
     }

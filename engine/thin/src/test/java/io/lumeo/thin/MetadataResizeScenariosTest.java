@@ -268,7 +268,8 @@ class MetadataResizeScenariosTest {
                   pool.metadata()
                       .createSnapshots(
                           List.of(
-                              new ThinPool.SnapshotPair(new ThinDeviceId(ThinDeviceId.MAX), new ThinDeviceId(1)))),
+                              new ThinPool.SnapshotPair(
+                                  new ThinDeviceId(ThinDeviceId.MAX), new ThinDeviceId(1)))),
               () -> pool.metadata().rollBack(new ThinDeviceId(0), new ThinDeviceId(1), null)
             }) {
           assertThatThrownBy(refused::run)
@@ -349,7 +350,8 @@ class MetadataResizeScenariosTest {
     var pairs = new ArrayList<ThinPool.SnapshotPair>();
     do {
       for (int i = 0; i < 42; i++) {
-        pairs.add(new ThinPool.SnapshotPair(new ThinDeviceId(100 + pairs.size()), new ThinDeviceId(0)));
+        pairs.add(
+            new ThinPool.SnapshotPair(new ThinDeviceId(100 + pairs.size()), new ThinDeviceId(0)));
       }
     } while (hasSpace(pool, pairs));
     return List.copyOf(pairs.subList(0, pairs.size() - 2 * 42));

@@ -148,7 +148,9 @@ class MetadataSnapshotScenariosTest {
     var transaction = TransactionManager.open(scenario.metadata, live.metadataMap(), 1 << 20);
     var held =
         Superblock.read(
-            transaction.read(live.heldRoot(), MetadataBlockKind.SUPERBLOCK), live.heldRoot(), false);
+            transaction.read(live.heldRoot(), MetadataBlockKind.SUPERBLOCK),
+            live.heldRoot(),
+            false);
     var trees = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
     var devices = new TreeMap<Integer, Map<Long, Long>>();
     trees.forEach(

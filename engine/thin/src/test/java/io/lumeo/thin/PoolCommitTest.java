@@ -519,7 +519,8 @@ class PoolCommitTest {
         assertThat(target.mismatch(bytes(0, 20))).isEqualTo(-1);
 
         pool.createThin(new ThinDeviceId(1));
-        var over = pool.openDevice(new ThinDeviceId(1), 8 * BLOCK, false, new MemoryDevice(8 * BLOCK));
+        var over =
+            pool.openDevice(new ThinDeviceId(1), 8 * BLOCK, false, new MemoryDevice(8 * BLOCK));
         over.write(0, bytes(3, BLOCK));
         assertThat(over.tryRead(0, target)).isTrue();
         assertThat(over.tryRead(BLOCK, target)).as("a hole shows a file").isFalse();

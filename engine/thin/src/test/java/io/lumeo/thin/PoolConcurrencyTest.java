@@ -140,7 +140,8 @@ class PoolConcurrencyTest {
 
     void verify(ThinPool found) throws IOException {
       for (int which = 0; which < 2; which++) {
-        try (var device = found.openDevice(new ThinDeviceId(which), (long) PAGES * PAGE, true, null)) {
+        try (var device =
+            found.openDevice(new ThinDeviceId(which), (long) PAGES * PAGE, true, null)) {
           for (int page = own; page < PAGES; page += THREADS) {
             verify(device, expected[which], page);
           }

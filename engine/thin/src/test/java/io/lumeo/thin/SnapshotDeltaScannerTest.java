@@ -52,7 +52,8 @@ class SnapshotDeltaScannerTest {
       origin.write(0, ThinPoolFixture.randomBytes(random, originBytes));
       var copies = new ArrayList<SnapshotContent>();
       scenario.pool().createThin(new ThinDeviceId(0));
-      var volume = scenario.pool().openDevice(new ThinDeviceId(0), size(random), false, origin(origin));
+      var volume =
+          scenario.pool().openDevice(new ThinDeviceId(0), size(random), false, origin(origin));
       for (int id = 1; id < 12; id++) {
         for (int i = random.nextInt(4); i >= 0; i--) {
           change(scenario.pool(), volume, random);
@@ -60,7 +61,9 @@ class SnapshotDeltaScannerTest {
         scenario.pool().createSnapshot(new ThinDeviceId(id), new ThinDeviceId(0));
         scenario.pool().commit();
         var snapshot =
-            scenario.pool().openDevice(new ThinDeviceId(id), volume.sizeBytes(), true, origin(origin));
+            scenario
+                .pool()
+                .openDevice(new ThinDeviceId(id), volume.sizeBytes(), true, origin(origin));
         var base = copies.isEmpty() ? null : copies.get(random.nextInt(copies.size()));
         var copy = applyDelta(base, snapshot, random);
         assertThat(copy).isEqualTo(ThinPoolFixture.read(snapshot));

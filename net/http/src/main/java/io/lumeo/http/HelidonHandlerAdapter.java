@@ -85,7 +85,8 @@ record HelidonHandlerAdapter(
         throw new CloseConnectionException("this was the last response");
       }
     } catch (IOException | UncheckedIOException e) {
-      var isServerError = e instanceof ProblemDescribingException && ErrorResponse.of(e).status() >= 500;
+      var isServerError =
+          e instanceof ProblemDescribingException && ErrorResponse.of(e).status() >= 500;
       LOG.log(
           isServerError ? Level.WARNING : Level.DEBUG,
           "the response to " + id + " is incomplete",

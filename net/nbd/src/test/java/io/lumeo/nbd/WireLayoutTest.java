@@ -2,8 +2,8 @@ package io.lumeo.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.nbd.protocol.NbdRequestLayout;
 import io.lumeo.nbd.protocol.NbdReplyChunkLayout;
+import io.lumeo.nbd.protocol.NbdRequestLayout;
 import io.lumeo.nbd.protocol.NbdSimpleReplyLayout;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;

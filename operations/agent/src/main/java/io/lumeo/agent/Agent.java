@@ -7,8 +7,8 @@ import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.audit.SecretRedactor;
@@ -327,7 +327,8 @@ public final class Agent implements AutoCloseable {
     }
 
     /// @param record the object name of its audit log problem; it must not clear another loop's
-    HostJobLoop add(String name, String record, Duration heartbeatTimeout, HostJobLoop.Round round) {
+    HostJobLoop add(
+        String name, String record, Duration heartbeatTimeout, HostJobLoop.Round round) {
       var listener =
           new HostJobLoop.Listener() {
             @Override
@@ -341,7 +342,8 @@ public final class Agent implements AutoCloseable {
             }
           };
       loops.add(
-          new HostJobLoop(dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
+          new HostJobLoop(
+              dependencies.time(), round, this::isStopping, listener, heartbeatTimeout));
       return loops.getLast();
     }
 

@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 /// minutes, so listings show the cached values. It is one file per pool in the state directory, so
 /// that a listing need not open the database.
 ///
-/// @param oldestFirstBytes see [ReclaimableSnapshotSpace#oldestFirstBytes]; only the agent computes them, for
-///   forecasts
+/// @param oldestFirstBytes see [ReclaimableSnapshotSpace#oldestFirstBytes]; only the agent computes
+///   them, for forecasts
 public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> oldestFirstBytes) {
   private static final long MAX_FILE_BYTES = 64 << 20;
 
@@ -79,7 +79,8 @@ public record ExclusiveSizeCache(Map<String, Count> byUuid, Map<String, Long> ol
           long alone = count.exclusiveBytes();
           spaces.put(
               uuid,
-              new ReclaimableSnapshotSpace(uuid, alone, ending == null ? alone : Math.max(alone, ending)));
+              new ReclaimableSnapshotSpace(
+                  uuid, alone, ending == null ? alone : Math.max(alone, ending)));
         }
       });
     }

@@ -26,12 +26,14 @@ public interface ForecastSource {
   static ForecastSource none() {
     return new ForecastSource() {
       @Override
-      public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
+      public OptionalLong fillBytesPerHour(
+          String system, String uuid, AutoExtendTargetKind target) {
         return OptionalLong.empty();
       }
 
       @Override
-      public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
+      public Optional<Duration> timeToFull(
+          String system, String uuid, AutoExtendTargetKind target) {
         return Optional.empty();
       }
 

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;

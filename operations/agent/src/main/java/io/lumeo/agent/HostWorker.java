@@ -321,7 +321,8 @@ final class HostWorker {
         : Stream.of();
   }
 
-  private Stream<Duration> filling(String uuid, AutoExtendTargetKind target, @Nullable SpaceUsage use) {
+  private Stream<Duration> filling(
+      String uuid, AutoExtendTargetKind target, @Nullable SpaceUsage use) {
     var rate = monitoring.fillBytesPerHour(host.name(), uuid, target).orElse(0);
     return use == null || rate <= 0
         ? Stream.of()

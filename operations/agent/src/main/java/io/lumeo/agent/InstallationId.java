@@ -57,6 +57,8 @@ public record InstallationId(String id) {
 
   /// The reverse of [#scope]: returns the underlying shared system.
   public static StorageSystem unscoped(StorageSystem system) {
-    return system instanceof InstallationScopedStorageSystem installed ? installed.shared() : system;
+    return system instanceof InstallationScopedStorageSystem installed
+        ? installed.shared()
+        : system;
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.process.ThreadLivenessTracker;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
@@ -79,7 +79,8 @@ public record JobRunContext(
   /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
   ///
   /// @throws IOException if the audit log cannot be written
-  public JobActionResult attempt(AuditIntent intent, Change change, String reason) throws IOException {
+  public JobActionResult attempt(AuditIntent intent, Change change, String reason)
+      throws IOException {
     return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());
   }
 
@@ -133,7 +134,8 @@ public record JobRunContext(
     }
     return at != null && history().begin(task, name(), at, now, plan.handledUpTo())
         ? new DueRun(
-            Optional.of(new JobRunRecord(task, name(), at, now, Optional.empty())), plan.nextDueAt())
+            Optional.of(new JobRunRecord(task, name(), at, now, Optional.empty())),
+            plan.nextDueAt())
         : new DueRun(Optional.empty(), plan.nextDueAt());
   }
 

@@ -228,7 +228,8 @@ public final class JobRunHistory {
                 .select(query, task.toString(), host)
                 .map((row, _) -> Map.entry(row.getString("result"), row.getLong("runs")))
                 .list())
-        .forEach(count -> counts.put(JobRunRecord.Result.valueOf(count.getKey()), count.getValue()));
+        .forEach(
+            count -> counts.put(JobRunRecord.Result.valueOf(count.getKey()), count.getValue()));
     return counts;
   }
 

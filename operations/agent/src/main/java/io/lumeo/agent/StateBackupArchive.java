@@ -221,7 +221,8 @@ public final class StateBackupArchive {
     return zip.getInputStream(entry);
   }
 
-  private static Configuration read(Path archive, List<ConfigSourceFile> sources) throws IOException {
+  private static Configuration read(Path archive, List<ConfigSourceFile> sources)
+      throws IOException {
     var ordered = new ArrayList<>(sources);
     ordered.sort((a, b) -> Boolean.compare(a.file().contains("/"), b.file().contains("/")));
     return switch (new ConfigurationReader().read(ordered)) {

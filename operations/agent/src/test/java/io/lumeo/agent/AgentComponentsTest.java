@@ -287,7 +287,8 @@ class AgentComponentsTest {
           .isEqualTo("day 7");
       assertThat(runs.begin(task, "host", start.plus(Duration.ofDays(9)), start, start)).isFalse();
       assertThat(runs.skipped(RecurringHostJob.trim("x"), "host")).isZero();
-      assertThat(new JobRunRecord(task, "host", start, start, Optional.empty()).succeeded()).isFalse();
+      assertThat(new JobRunRecord(task, "host", start, start, Optional.empty()).succeeded())
+          .isFalse();
     }
   }
 }

@@ -2,14 +2,14 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.AlertStore.OutboxEntry;
 import io.lumeo.alerts.AlertStore.OutgoingMessage;
-import io.lumeo.alerts.channel.SsrfAddressFilter;
 import io.lumeo.alerts.channel.AlertJson;
+import io.lumeo.alerts.channel.DeadMansSwitchPing;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.channel.NotificationDeliveryException;
-import io.lumeo.alerts.channel.DeadMansSwitchPing;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.alerts.channel.SsrfAddressFilter;
 import io.lumeo.alerts.channel.WebhookSender;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
@@ -90,7 +90,10 @@ public final class AlertEngine {
   /// @param log receives each delivery attempt
   /// @throws StateDatabaseException if a newer version wrote the state file
   public AlertEngine(
-      StateDatabase database, Config setup, NotificationChannelContext context, Consumer<NotificationDeliveryAttempt> log)
+      StateDatabase database,
+      Config setup,
+      NotificationChannelContext context,
+      Consumer<NotificationDeliveryAttempt> log)
       throws StateDatabaseException {
     this.store = AlertStore.open(database);
     this.cache = new AlertCache(store);
@@ -229,7 +232,8 @@ public final class AlertEngine {
             () -> send(entry));
     delivery.retryAt().ifPresentOrElse(at -> cache.delay(entry, at), () -> cache.remove(entry));
     var before = counts.getOrDefault(receiver, new ChannelStats(0, 0, false));
-    var after = before.plus(delivery.result()); // each receiver has at most one delivery in progress
+    var after =
+        before.plus(delivery.result()); // each receiver has at most one delivery in progress
     counts.put(receiver, after);
     if (after.isFailing() != before.isFailing()) {
       cache.recordFailing(receiver, after.isFailing());
@@ -244,14 +248,17 @@ public final class AlertEngine {
       } else {
         setup
             .channel(entry.receiver())
-            .orElseThrow(() -> NotificationDeliveryException.permanent("the channel no longer exists"))
+            .orElseThrow(
+                () -> NotificationDeliveryException.permanent("the channel no longer exists"))
             .deliver(AlertJson.parseStored(entry.body(), AlertNotificationBatch.class), context);
       }
     } catch (InvalidJsonException e) {
-      throw NotificationDeliveryException.permanent("the queued message cannot be read: " + e.getMessage());
+      throw NotificationDeliveryException.permanent(
+          "the queued message cannot be read: " + e.getMessage());
     } catch (RuntimeException e) {
       // An unreadable or unsendable entry must not block the others.
-      throw NotificationDeliveryException.permanent("cannot send the message: " + e.getClass().getName());
+      throw NotificationDeliveryException.permanent(
+          "cannot send the message: " + e.getClass().getName());
     }
   }
 

@@ -345,7 +345,8 @@ public final class AlertEvaluator {
   }
 
   /// The notifications due now, in one message, unless grouping delays them.
-  private Optional<AlertNotificationBatch> message(List<Alert> alerts, @Nullable Instant messagedAt) {
+  private Optional<AlertNotificationBatch> message(
+      List<Alert> alerts, @Nullable Instant messagedAt) {
     var leading = Set.copyOf(leading(alerts));
     // An announced alert always gets a resolution: its receiver may have a ticket open.
     var notices =

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The [DisplayedHealthStatus] of every system, pool and volume at one moment, and the thresholds in force.
+/// The [DisplayedHealthStatus] of every system, pool and volume at one moment, and the thresholds
+/// in force.
 ///
 /// A status is the worst of the health that the driver reports, a pool's usage, and the conditions
 /// of alerts that hold now. Hold times delay notifications only. Silenced alerts count: a silence
@@ -31,7 +32,8 @@ public final class HealthOverview {
     for (var known : alerts) {
       var alert = known.alert();
       systems.merge(alert.system(), known.status(), DisplayedHealthStatus::or);
-      subjects.merge(List.of(alert.system(), alert.subject()), known.status(), DisplayedHealthStatus::or);
+      subjects.merge(
+          List.of(alert.system(), alert.subject()), known.status(), DisplayedHealthStatus::or);
     }
   }
 
@@ -69,7 +71,8 @@ public final class HealthOverview {
     var found = new ArrayList<Condition>();
     for (var pool : inventory.pools()) {
       var name = inventory.nameOf(pool);
-      found.add(new Condition(DisplayedHealthStatus.of(pool.health()), name, pool.health().reason()));
+      found.add(
+          new Condition(DisplayedHealthStatus.of(pool.health()), name, pool.health().reason()));
       found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
     }
     for (var volume : inventory.volumes()) {
@@ -77,7 +80,9 @@ public final class HealthOverview {
       if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
         found.add(
             new Condition(
-                DisplayedHealthStatus.of(health), inventory.displayNameOf(volume), health.reason()));
+                DisplayedHealthStatus.of(health),
+                inventory.displayNameOf(volume),
+                health.reason()));
       }
     }
     return found.stream()

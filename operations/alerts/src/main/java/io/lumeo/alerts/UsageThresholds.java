@@ -13,7 +13,9 @@ public record UsageThresholds(@Nullable Double warning, @Nullable Double critica
     if (critical != null && ratio >= critical) {
       return DisplayedHealthStatus.CRITICAL;
     }
-    return warning != null && ratio >= warning ? DisplayedHealthStatus.WARNING : DisplayedHealthStatus.OK;
+    return warning != null && ratio >= warning
+        ? DisplayedHealthStatus.WARNING
+        : DisplayedHealthStatus.OK;
   }
 
   static UsageThresholds of(AlertRule rule) {

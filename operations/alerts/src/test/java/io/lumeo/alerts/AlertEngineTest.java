@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.AlertEngine.Config;
 import io.lumeo.alerts.AlertFixtures.RecordingChannel;
 import io.lumeo.alerts.AlertSettings.Routes;
-import io.lumeo.alerts.channel.NotificationChannelContext;
-import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.channel.DeadMansSwitchPing;
 import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseLocation;
@@ -304,7 +304,9 @@ class AlertEngineTest {
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
         .extracting(NotificationDeliveryAttempt::result)
-        .containsExactly(NotificationDeliveryAttempt.Result.DELAYED, NotificationDeliveryAttempt.Result.GIVEN_UP);
+        .containsExactly(
+            NotificationDeliveryAttempt.Result.DELAYED,
+            NotificationDeliveryAttempt.Result.GIVEN_UP);
   }
 
   @Test
@@ -397,11 +399,15 @@ class AlertEngineTest {
               AlertSettings.defaults(),
               List.of(),
               Map.of("nightly", AlertFixtures.written(receiver.at("/ping/abc")))));
-      alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
       alerting.ping(
-          new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.FAIL, clock.now(), "the group is full"));
-      alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
-      alerting.ping(new DeadMansSwitchPing("hourly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
+          new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
+      alerting.ping(
+          new DeadMansSwitchPing(
+              "nightly", DeadMansSwitchPing.Kind.FAIL, clock.now(), "the group is full"));
+      alerting.ping(
+          new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
+      alerting.ping(
+          new DeadMansSwitchPing("hourly", DeadMansSwitchPing.Kind.SUCCESS, clock.now(), ""));
       assertThat(alerting.deliver()).isEmpty();
       assertThat(receiver.requests.stream().map(RecordingHttpServer.Request::path))
           .containsExactly("/ping/abc/start", "/ping/abc/fail", "/ping/abc");
@@ -414,7 +420,8 @@ class AlertEngineTest {
   void aPingForAPolicyThatLostItsAddressIsDropped() {
     var lost = Map.of("nightly", AlertFixtures.written("http://127.0.0.1:1/"));
     alerting.reconfigure(new Config(AlertSettings.defaults(), List.of(), lost));
-    alerting.ping(new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
+    alerting.ping(
+        new DeadMansSwitchPing("nightly", DeadMansSwitchPing.Kind.START, clock.now(), ""));
     alerting.reconfigure(setup());
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
@@ -464,11 +471,14 @@ class AlertEngineTest {
     Map.of(1, 10, 3, 40, 39, 1800)
         .forEach((attempt, seconds) ->
             assertThat(
-                    new NotificationDeliveryAttempt("c", "m", attempt, now, NotificationDeliveryAttempt.Result.DELAYED, "")
+                    new NotificationDeliveryAttempt(
+                            "c", "m", attempt, now, NotificationDeliveryAttempt.Result.DELAYED, "")
                         .retryAt())
                 .contains(now.plusSeconds(seconds)));
     assertThat(
-            new NotificationDeliveryAttempt("c", "m", 12, now, NotificationDeliveryAttempt.Result.GIVEN_UP, "").retryAt())
+            new NotificationDeliveryAttempt(
+                    "c", "m", 12, now, NotificationDeliveryAttempt.Result.GIVEN_UP, "")
+                .retryAt())
         .isEmpty();
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.channel.AlertJson;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryException;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
@@ -73,7 +73,8 @@ public final class AlertFixtures {
 
   /// Returns a context that resolves inline secrets.
   public static NotificationChannelContext context(ProgramRunner programs, InstantSource clock) {
-    return new NotificationChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
+    return new NotificationChannelContext(
+        source -> ((SecretSource.Written) source).secret(), programs, clock);
   }
 
   /// A channel that records or rejects messages.
@@ -105,7 +106,8 @@ public final class AlertFixtures {
     }
 
     @Override
-    public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
+    public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+        throws NotificationDeliveryException {
       if (failsPermanently) {
         throw NotificationDeliveryException.permanent("never");
       }

@@ -30,7 +30,8 @@ final class AuditLogVerifier {
   private Path lastFile;
   private long lastLine;
 
-  private AuditLogVerifier(AuditLogLocation location, Optional<AuditIndex> index) throws IOException {
+  private AuditLogVerifier(AuditLogLocation location, Optional<AuditIndex> index)
+      throws IOException {
     this.location = location;
     this.index = index;
     // Read before the files: records written meanwhile have no witness yet, and need none.

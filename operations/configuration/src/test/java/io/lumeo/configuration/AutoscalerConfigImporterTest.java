@@ -146,7 +146,8 @@ class AutoscalerConfigImporterTest {
   @Test
   void reportsFileWithoutEntries() {
     var imported =
-        AutoscalerConfigImporter.convert(new ConfigSourceFile("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
+        AutoscalerConfigImporter.convert(
+            new ConfigSourceFile("a.yaml", "a: 1\n'x\u0085y: z': 2\n"));
     assertThat(imported.errors()).singleElement().asString().contains("no entry with an lv_path");
     assertThat(SampleConfig.valid(imported.yaml()).growth()).isEmpty();
     assertThat(AutoscalerConfigImporter.convert(new ConfigSourceFile("a.yaml", "a: [")).errors())

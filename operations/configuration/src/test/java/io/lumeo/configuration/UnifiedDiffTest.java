@@ -44,7 +44,10 @@ class UnifiedDiffTest {
 
   private static String diff(String from, String to) {
     return ConfigurationDiff.between(
-        "old", List.of(new ConfigSourceFile("f", from)), "new", List.of(new ConfigSourceFile("f", to)));
+        "old",
+        List.of(new ConfigSourceFile("f", from)),
+        "new",
+        List.of(new ConfigSourceFile("f", to)));
   }
 
   private static String text(Random random, int lines) {

@@ -254,7 +254,8 @@ class CapacityTest {
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 
-    assertThat(OverProvisioningRatio.of(inventory, cluster, 2000).provisionedBytes()).isEqualTo(3000);
+    assertThat(OverProvisioningRatio.of(inventory, cluster, 2000).provisionedBytes())
+        .isEqualTo(3000);
     assertThat(OverProvisioningRatio.of(inventory, POOL, 2000).provisionedBytes()).isEqualTo(1500);
     assertThat(traits.replicasFor(Map.of())).isEqualTo(3);
     assertThat(traits.replicasFor(Map.of("replicas", "2"))).isEqualTo(2);

@@ -18,7 +18,8 @@ class ForecasterTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private static SeriesForecast forecast(List<TimeSeriesSample> samples, List<UsageJumpEvent> events) {
+  private static SeriesForecast forecast(
+      List<TimeSeriesSample> samples, List<UsageJumpEvent> events) {
     return (SeriesForecast) Forecaster.forecast(samples, events, samples.getLast().at());
   }
 
@@ -89,7 +90,8 @@ class ForecasterTest {
     assertThat(forecast.growthPerDay()).isCloseTo(1, within(0.1));
     assertThat(forecast.adjustments()).hasSize(1);
     assertThat(forecast.adjustments().getFirst().step()).isCloseTo(80, within(2.5));
-    assertThat(forecast.adjustments().getFirst().event().kind()).isEqualTo(UsageJumpEvent.Kind.RESTORE);
+    assertThat(forecast.adjustments().getFirst().event().kind())
+        .isEqualTo(UsageJumpEvent.Kind.RESTORE);
     assertThat(forecast.current()).isGreaterThan(360);
   }
 
@@ -113,11 +115,13 @@ class ForecasterTest {
   @Test
   void ruleChangeDiscardsEarlierHistory() {
     var samples = SyntheticUsagePattern.NEW_LOAD.samples(3, 0, 110, DAY);
-    var rules = List.of(new UsageJumpEvent(SyntheticUsagePattern.at(70), UsageJumpEvent.Kind.NEW_RULES));
+    var rules =
+        List.of(new UsageJumpEvent(SyntheticUsagePattern.at(70), UsageJumpEvent.Kind.NEW_RULES));
     var forecast = forecast(samples, rules);
     assertThat(forecast.window()).isEqualTo(Duration.ofDays(40));
     assertThat(forecast.growthPerDay()).isCloseTo(3, within(0.1));
-    assertThat(forecast.adjustments()).containsExactly(new TimeSeriesStepAdjustment(rules.getFirst(), 0));
+    assertThat(forecast.adjustments())
+        .containsExactly(new TimeSeriesStepAdjustment(rules.getFirst(), 0));
   }
 
   @Test
@@ -126,7 +130,8 @@ class ForecasterTest {
     var forecast =
         forecast(
             samples,
-            List.of(new UsageJumpEvent(SyntheticUsagePattern.at(59), UsageJumpEvent.Kind.NEW_RULES)));
+            List.of(
+                new UsageJumpEvent(SyntheticUsagePattern.at(59), UsageJumpEvent.Kind.NEW_RULES)));
     assertThat(forecast.window()).isEqualTo(Duration.ofDays(60));
   }
 

@@ -72,7 +72,10 @@ public final class RetentionPlanner {
   }
 
   private static boolean isIn(
-      RetentionCalendarPeriod bucket, long key, RetentionCandidate snapshot, RetentionPolicy policy) {
+      RetentionCalendarPeriod bucket,
+      long key,
+      RetentionCandidate snapshot,
+      RetentionPolicy policy) {
     var created = snapshot.createdAt();
     return created != null && bucket.key(created.atZone(policy.zone())) == key;
   }

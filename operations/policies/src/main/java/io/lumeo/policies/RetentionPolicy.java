@@ -68,7 +68,8 @@ public record RetentionPolicy(
     }
   }
 
-  private static Map<RetentionCalendarPeriod, Integer> sorted(Map<RetentionCalendarPeriod, Integer> buckets) {
+  private static Map<RetentionCalendarPeriod, Integer> sorted(
+      Map<RetentionCalendarPeriod, Integer> buckets) {
     var sorted = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
     sorted.putAll(buckets);
     return Collections.unmodifiableMap(sorted);
@@ -82,7 +83,14 @@ public record RetentionPolicy(
   /// The newest of 7 days, 4 weeks and 12 months in UTC, and never fewer than 2.
   public static RetentionPolicy defaults(String id) {
     return of(
-        id, Map.of(RetentionCalendarPeriod.DAY, 7, RetentionCalendarPeriod.WEEK, 4, RetentionCalendarPeriod.MONTH, 12));
+        id,
+        Map.of(
+            RetentionCalendarPeriod.DAY,
+            7,
+            RetentionCalendarPeriod.WEEK,
+            4,
+            RetentionCalendarPeriod.MONTH,
+            12));
   }
 
   /// Keeps the newest snapshot of the given periods in UTC, and at least 2.

@@ -147,7 +147,9 @@ class AutoExtendPolicyTest {
         .isZero();
     assertThat(bytesForNextStep(delegated())).isZero();
     var metadata =
-        pool(1, 1).target(AutoExtendTargetKind.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
+        pool(1, 1)
+            .target(AutoExtendTargetKind.POOL_METADATA)
+            .rule(step(new SizeOrPercent.Bytes(GIB)));
     assertThat(bytesForNextStep(metadata.spareMetadata(GIB))).isEqualTo(52 * GIB);
   }
 
@@ -179,7 +181,9 @@ class AutoExtendPolicyTest {
   @Test
   void metadataSpareGrowsToo() {
     var metadata =
-        pool(1, 1).target(AutoExtendTargetKind.POOL_METADATA).rule(step(new SizeOrPercent.Bytes(GIB)));
+        pool(1, 1)
+            .target(AutoExtendTargetKind.POOL_METADATA)
+            .rule(step(new SizeOrPercent.Bytes(GIB)));
     assertThat(grow(decide(metadata.spareMetadata(GIB))))
         .returns(2 * GIB, Grow::toBytes)
         .returns(2 * GIB, Grow::allocatedBytes);
@@ -201,7 +205,10 @@ class AutoExtendPolicyTest {
   @Test
   void aSnapshotStoreGrowsBeforeItOverflowsAndNotAfter() {
     var store =
-        pool(10, 8).target(AutoExtendTargetKind.SNAPSHOT_STORE).name("vg0/web-nightly").limit(11 * GIB);
+        pool(10, 8)
+            .target(AutoExtendTargetKind.SNAPSHOT_STORE)
+            .name("vg0/web-nightly")
+            .limit(11 * GIB);
     assertThat(grow(decide(store)).toBytes()).isEqualTo(11 * GIB);
     assertThat(decide(store.limit(10 * GIB)))
         .isEqualTo(
@@ -362,7 +369,8 @@ class AutoExtendPolicyTest {
         .hasMessageContaining("must not be negative");
     assertThatThrownBy(() -> new SizeOrPercent.Percent(1001))
         .hasMessageContaining("between 0 and 1000");
-    assertThat(GrowthRule.defaults(AutoExtendTargetKind.POOL_METADATA).thresholdPercent()).isEqualTo(70);
+    assertThat(GrowthRule.defaults(AutoExtendTargetKind.POOL_METADATA).thresholdPercent())
+        .isEqualTo(70);
   }
 
   @SeededTest(seeds = 100, nightly = 300)

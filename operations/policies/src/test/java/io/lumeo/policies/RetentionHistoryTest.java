@@ -95,8 +95,10 @@ class RetentionHistoryTest {
 
   private static RetentionPolicy policy(Random random, ZoneId zone) {
     var buckets = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
-    buckets.put(List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
-    buckets.put(List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    buckets.put(
+        List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
+    buckets.put(
+        List.of(RetentionCalendarPeriod.values()).get(random.nextInt(6)), 1 + random.nextInt(8));
     var policy =
         RetentionPolicy.of("nightly", buckets)
             .withZone(zone)

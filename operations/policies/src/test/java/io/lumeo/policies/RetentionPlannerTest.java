@@ -102,7 +102,8 @@ class RetentionPlannerTest {
   void theHourThatComesTwiceIsTwoHours() {
     var first = snapshot("first", "2026-10-25T00:15:00Z");
     var second = snapshot("second", "2026-10-25T01:15:00Z");
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 24)).withZone(BERLIN);
+    var policy =
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 24)).withZone(BERLIN);
     var plan =
         RetentionPlanner.plan(
             List.of(first, second), policy, Instant.parse("2026-10-25T12:00:00Z"));
@@ -149,7 +150,8 @@ class RetentionPlannerTest {
   @Test
   void quartersAndYearsAreBucketsToo() {
     var policy =
-        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.QUARTER, 3, RetentionCalendarPeriod.YEAR, 2));
+        RetentionPolicy.of(
+            "nightly", Map.of(RetentionCalendarPeriod.QUARTER, 3, RetentionCalendarPeriod.YEAR, 2));
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2023-01-01"), 1174), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-19", "2025-12-31", "2025-09-30");
     assertThat(reasons(plan, "2025-12-31"))
@@ -174,7 +176,8 @@ class RetentionPlannerTest {
   @Test
   void theOldestOfABucketIsKeptWhenThatIsWanted() {
     var policy =
-        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.MONTH, 2)).withPick(Pick.OLDEST);
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.MONTH, 2))
+            .withPick(Pick.OLDEST);
     var plan = RetentionPlanner.plan(daily(LocalDate.parse("2026-01-01"), 78), policy, NOW);
     assertThat(names(plan.kept())).containsExactly("2026-03-01", "2026-02-01");
     assertThat(reasons(plan, "2026-03-01"))
@@ -187,7 +190,8 @@ class RetentionPlannerTest {
     var mine = snapshot("called-quite-differently", "2026-03-01T02:00:00Z");
     var theirs = owned("nightly-2026-03-01", "2026-03-01T02:00:00Z", "hourly");
     var nobodys = owned("nightly-2026-03-02", "2026-03-02T02:00:00Z", null);
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 1)).withMinimum(1);
+    var policy =
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.HOUR, 1)).withMinimum(1);
     var plan =
         RetentionPlanner.plan(
             List.of(mine, theirs, nobodys, snapshot("newest", "2026-03-03T02:00:00Z")),
@@ -259,7 +263,8 @@ class RetentionPlannerTest {
 
   @Test
   void unreliableSnapshotsDoNotRepresentPeriods() {
-    var policy = RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 1)).withMinimum(1);
+    var policy =
+        RetentionPolicy.of("nightly", Map.of(RetentionCalendarPeriod.DAY, 1)).withMinimum(1);
     var good = snapshot("good", "2026-03-19T02:00:00Z");
     var merging = with("merging", "2026-03-19T03:00:00Z", Set.of(), Set.of(State.MERGING));
     var invalid = with("invalid", "2026-03-19T04:00:00Z", Set.of(), Set.of(State.INVALID));

@@ -18,7 +18,9 @@ class RetentionPreviewTest {
 
   @Test
   void aDailySnapshotIsKeptForAWeekAndSundaysForAMonth() {
-    var policy = RetentionPolicy.of("p", Map.of(RetentionCalendarPeriod.DAY, 7, RetentionCalendarPeriod.WEEK, 4));
+    var policy =
+        RetentionPolicy.of(
+            "p", Map.of(RetentionCalendarPeriod.DAY, 7, RetentionCalendarPeriod.WEEK, 4));
 
     var days = RetentionPreview.of(JobSchedule.of("p", "0 3 * * *"), policy, MONDAY, 14).days();
 
@@ -61,7 +63,8 @@ class RetentionPreviewTest {
   void predictsRetention() {
     var timetable = JobSchedule.of("p", "0 */6 * * *");
     var policy =
-        RetentionPolicy.of("p", Map.of(RetentionCalendarPeriod.DAY, 3, RetentionCalendarPeriod.WEEK, 2))
+        RetentionPolicy.of(
+                "p", Map.of(RetentionCalendarPeriod.DAY, 3, RetentionCalendarPeriod.WEEK, 2))
             .withWithin(Duration.ofHours(20));
     var foreseen = new java.util.TreeMap<Instant, Snapshot>();
     RetentionPreview.of(timetable, policy, MONDAY, 10)

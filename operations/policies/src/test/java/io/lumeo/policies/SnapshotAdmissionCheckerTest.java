@@ -248,8 +248,7 @@ class SnapshotAdmissionCheckerTest {
             new SnapshotCowSize(
                 36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
     assertThat(SnapshotCowSize.of(100 * GIB, null, day, 150, half, 4 * MIB))
-        .isEqualTo(
-            new SnapshotCowSize(20 * GIB, "20 %, because the change rate is not known yet"));
+        .isEqualTo(new SnapshotCowSize(20 * GIB, "20 %, because the change rate is not known yet"));
     assertThat(SnapshotCowSize.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
         .isEqualTo(
             new SnapshotCowSize(
@@ -266,8 +265,7 @@ class SnapshotAdmissionCheckerTest {
             SnapshotCowSize.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes()
                 % (4 * MIB))
         .isZero();
-    assertThat(
-            SnapshotCowSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
+    assertThat(SnapshotCowSize.of(Long.MAX_VALUE, Long.MAX_VALUE, day, 150, half, 4 * MIB).bytes())
         .isEqualTo(Long.MAX_VALUE);
     assertThat(SnapshotCowSize.of(1, 1L, day, 150, half, 4 * MIB).bytes()).isEqualTo(4 * MIB);
   }

@@ -92,6 +92,8 @@ public record ReportData(
       HostReport host, PoolReport pool, PoolUsageTrend growth, PoolUsageTrend.FullDateRange full) {}
 
   List<ReportActivityEntry> actionsNewestFirst() {
-    return actions.stream().sorted(Comparator.comparing(ReportActivityEntry::at).reversed()).toList();
+    return actions.stream()
+        .sorted(Comparator.comparing(ReportActivityEntry::at).reversed())
+        .toList();
   }
 }

@@ -88,7 +88,8 @@ class MarkdownReportRendererTest {
   void rendersCapacityAndBenchmarkTables() {
     for (var report :
         List.of(
-            MarkdownReportRenderer.render(SampleReport.week()), HtmlReportRenderer.render(SampleReport.week()))) {
+            MarkdownReportRenderer.render(SampleReport.week()),
+            HtmlReportRenderer.render(SampleReport.week()))) {
       assertThat(report)
           .contains("Capacity planning", "In 12 months", "310 GiB: buy 110 GiB")
           .contains("200 GiB (1 of its parts too new to forecast)")

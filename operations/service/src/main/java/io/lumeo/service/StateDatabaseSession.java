@@ -1,7 +1,7 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.storage.Inventory;

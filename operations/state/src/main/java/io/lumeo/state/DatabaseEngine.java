@@ -24,8 +24,8 @@ sealed interface DatabaseEngine permits SqliteEngine, PostgresEngine {
 
   /// Opens a write connection.
   ///
-  /// @throws java.io.UncheckedIOException wrapping a [StateDatabaseException] if another process owns the
-  ///   database
+  /// @throws java.io.UncheckedIOException wrapping a [StateDatabaseException] if another process
+  ///   owns the database
   Handle writer();
 
   /// Runs `query` in a transaction with a consistent snapshot.

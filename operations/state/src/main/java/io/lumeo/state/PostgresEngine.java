@@ -99,8 +99,8 @@ final class PostgresEngine implements DatabaseEngine {
   }
 
   /// The driver is found by the URL, so it is loaded only when PostgreSQL is used.
-  private static Connection connect(StateDatabaseLocation.PostgresDatabase location, String settings)
-      throws SQLException {
+  private static Connection connect(
+      StateDatabaseLocation.PostgresDatabase location, String settings) throws SQLException {
     var address = location.address();
     var properties = new Properties();
     properties.putAll(address.options());

@@ -78,8 +78,8 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Opens a state as its owner, creating it if there is none.
   ///
-  /// @throws StateDatabaseException if another process owns it, naming that process, or if it cannot be
-  ///   opened
+  /// @throws StateDatabaseException if another process owns it, naming that process, or if it
+  ///   cannot be opened
   public static StateDatabase open(StateDatabaseLocation location) throws StateDatabaseException {
     return switch (location) {
       case SqliteFile(var file) -> {
@@ -99,8 +99,8 @@ public final class StateDatabase implements AutoCloseable {
 
   /// Returns the pid of the owning process on this machine, if any.
   ///
-  /// @throws StateDatabaseException if the owner cannot be determined or runs on another machine, which
-  ///   rules out shared access
+  /// @throws StateDatabaseException if the owner cannot be determined or runs on another machine,
+  ///   which rules out shared access
   public static OptionalLong ownerPid(StateDatabaseLocation location) throws IOException {
     return switch (location) {
       case SqliteFile(var file) -> StateDatabaseLock.holder(file);
@@ -139,7 +139,8 @@ public final class StateDatabase implements AutoCloseable {
   /// Opens a state read-only, if it exists.
   ///
   /// @throws StateDatabaseException if it cannot be read
-  public static Optional<StateDatabase> openIfExists(StateDatabaseLocation location) throws StateDatabaseException {
+  public static Optional<StateDatabase> openIfExists(StateDatabaseLocation location)
+      throws StateDatabaseException {
     if (location instanceof SqliteFile(var file) && Files.notExists(file)) {
       return Optional.empty();
     }
@@ -177,7 +178,8 @@ public final class StateDatabase implements AutoCloseable {
   /// Opens the database read-only, concurrently with its owner.
   ///
   /// @throws StateDatabaseException if it is missing or unreadable
-  public static StateDatabase openReadOnly(StateDatabaseLocation location) throws StateDatabaseException {
+  public static StateDatabase openReadOnly(StateDatabaseLocation location)
+      throws StateDatabaseException {
     return openUnowned(location, true);
   }
 
@@ -194,7 +196,8 @@ public final class StateDatabase implements AutoCloseable {
   }
 
   /// Checks that it is usable, and closes it if not.
-  private void check(Consumer<Function<Handle, Boolean>> transaction) throws StateDatabaseException {
+  private void check(Consumer<Function<Handle, Boolean>> transaction)
+      throws StateDatabaseException {
     try {
       transaction.accept(handle -> engine.hasTable(handle, VERSIONS));
     } catch (RuntimeException e) {
@@ -247,7 +250,8 @@ public final class StateDatabase implements AutoCloseable {
   ///
   /// @param component a name of its own for each user of the state
   /// @param scripts in SQLite's dialect
-  /// @throws StateDatabaseException if the state was written by a newer version that knows more scripts
+  /// @throws StateDatabaseException if the state was written by a newer version that knows more
+  ///   scripts
   public void migrate(String component, List<String> scripts) throws StateDatabaseException {
     var applied =
         write(handle -> {
@@ -341,7 +345,8 @@ public final class StateDatabase implements AutoCloseable {
   /// @param backup where to save the existing database, as a SQLite file
   /// @return whether a database existed
   /// @throws StateDatabaseException if a process owns the database, or it cannot be opened
-  public static boolean restore(StateDatabaseLocation location, Path copy, Path backup) throws IOException {
+  public static boolean restore(StateDatabaseLocation location, Path copy, Path backup)
+      throws IOException {
     var existed = exists(location);
     switch (location) {
       case SqliteFile(var file) -> {

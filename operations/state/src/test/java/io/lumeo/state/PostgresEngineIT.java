@@ -126,7 +126,8 @@ class PostgresEngineIT extends DatabaseContract {
       assertThatThrownBy(() -> StateDatabase.ownerPid(place))
           .isInstanceOf(StateDatabaseException.class)
           .hasMessageContaining("is in use by process 12 on far; run the command on that host");
-      assertThatThrownBy(() -> StateDatabase.openShared(place)).isInstanceOf(StateDatabaseException.class);
+      assertThatThrownBy(() -> StateDatabase.openShared(place))
+          .isInstanceOf(StateDatabaseException.class);
       StateDatabase.openReadOnly(place).close();
     }
   }

@@ -13,7 +13,8 @@ public sealed interface BenchmarkScratchLocation {
   ///
   /// @param paths at least one, `/dev/…`
   /// @param fast an additional, faster device for metadata
-  record EmptyDevices(List<String> paths, Optional<String> fast) implements BenchmarkScratchLocation {
+  record EmptyDevices(List<String> paths, Optional<String> fast)
+      implements BenchmarkScratchLocation {
     public EmptyDevices {
       paths = List.copyOf(paths);
       if (paths.isEmpty()) {

@@ -45,7 +45,8 @@ record ScratchResource(Kind kind, String uuid, String name, List<String> devices
       found.add(new ScratchResource(kind(line[2], line[3]), line[0], line[1], List.of()));
     }
     for (var line : report(host, "vgs", "vg_tags", "vg_uuid,vg_name")) {
-      found.add(new ScratchResource(Kind.GROUP, line[0], line[1], DevicePathValidator.of(host, line[1])));
+      found.add(
+          new ScratchResource(Kind.GROUP, line[0], line[1], DevicePathValidator.of(host, line[1])));
     }
     return found.stream().sorted(Comparator.comparing(ScratchResource::kind)).toList();
   }

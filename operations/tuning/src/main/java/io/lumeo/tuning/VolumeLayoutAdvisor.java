@@ -76,7 +76,8 @@ final class VolumeLayoutAdvisor {
             .map(candidate ->
                 "%s %s"
                     .formatted(
-                        candidate.layout, TuningResultFormatter.times(candidate.score / simplest.score)))
+                        candidate.layout,
+                        TuningResultFormatter.times(candidate.score / simplest.score)))
             .toList();
     return new TuningRecommendation(
         use.description,

@@ -33,7 +33,11 @@ class AdviceTest {
         result(
             "chunk-size",
             Map.of("chunk", chunk, "workload", "first-write-random"),
-            Map.of("write_iops", first, "space_ratio", TuningResultFormatter.parseChunk(chunk) / 4096.0)));
+            Map.of(
+                "write_iops",
+                first,
+                "space_ratio",
+                TuningResultFormatter.parseChunk(chunk) / 4096.0)));
     results.add(
         result(
             "chunk-size",

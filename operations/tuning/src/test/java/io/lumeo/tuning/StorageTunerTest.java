@@ -31,9 +31,11 @@ class StorageTunerTest {
   private static final List<Long> CHUNKS = List.of(64L << 10, 256L << 10);
   private static final BenchmarkLimits LITTLE =
       new BenchmarkLimits(16 << 20, Duration.ofSeconds(1), 2);
-  private static final BenchmarkScratchLocation VG = new BenchmarkScratchLocation.ExistingGroup("vg");
+  private static final BenchmarkScratchLocation VG =
+      new BenchmarkScratchLocation.ExistingGroup("vg");
   private static final BenchmarkScratchLocation DEVICES =
-      new BenchmarkScratchLocation.EmptyDevices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
+      new BenchmarkScratchLocation.EmptyDevices(
+          List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
 
   @TempDir Path directory;
   private StateDatabase database;
@@ -165,9 +167,11 @@ class StorageTunerTest {
     assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
         .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessageContaining("block device /dev/none does not exist");
-    assertThatThrownBy(() -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("-x y"), LITTLE))
+    assertThatThrownBy(
+            () -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("-x y"), LITTLE))
         .isInstanceOf(StorageSystemException.Refused.class);
-    assertThatThrownBy(() -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("none"), LITTLE))
+    assertThatThrownBy(
+            () -> tuner().layout(new BenchmarkScratchLocation.ExistingGroup("none"), LITTLE))
         .isInstanceOf(StorageSystemException.NotFound.class)
         .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
     assertThatThrownBy(() -> new BenchmarkScratchLocation.EmptyDevices(List.of(), Optional.empty()))

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Checks that apply to every file of the repository.
 class RepositoryTest {
@@ -171,6 +173,18 @@ class RepositoryTest {
         return false;
       }
     }
+  }
+
+  /// `-Drewrite=true` must not change a released format. Raise the protocol's minor version
+  /// instead.
+  @ParameterizedTest
+  @CsvSource({
+    "wire-1.1.txt, 96b477ab51f445bc196b91286518f7f6d29963d7025b132fa0cda71abf5aeff9",
+    "log-1.1.txt, c20738eeb621f048505457e70462f8766fc92d61c185cdef9ea2c1a9e060ac22"
+  })
+  void releasedProtocolRecordingsAreUnchanged(String name, String sha256) throws IOException {
+    var recording = files().stream().filter(file -> file.endsWith(name)).findFirst().orElseThrow();
+    assertThat(recording).hasDigest("SHA-256", sha256);
   }
 
   @Test

@@ -30,7 +30,7 @@ class ServiceLayerTest {
   void frontEndsNeverUseThePipelineOrStartARun() {
     assertOnlyServicesCall(
         classes(
-            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|TrashPurger|VolumeMigrator|SnapshotOperations|\\w*Agent|AgentMonitoring|OnDemandMonitoring|HealthChecker|StorageTuner"));
+            "Change(Service|Request|Runner|Recorder)|(?!Upcoming)\\w+Run|TrashPurger|VolumeMigrator|SnapshotOperations|\\w*Agent|AgentMonitoring|OnDemandMonitoring|HealthChecker|StorageTuner"));
   }
 
   @Test

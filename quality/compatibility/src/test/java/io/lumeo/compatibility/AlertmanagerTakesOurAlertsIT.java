@@ -70,7 +70,8 @@ class AlertmanagerTakesOurAlertsIT {
       assertThat(log)
           .isNotEmpty()
           .allMatch(delivery -> delivery.result() == NotificationDeliveryAttempt.Result.DELIVERED);
-      assertThat(channel.test(context).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(channel.test(context).result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
     }
   }
 

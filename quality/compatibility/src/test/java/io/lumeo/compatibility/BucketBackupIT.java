@@ -187,9 +187,8 @@ class BucketBackupIT {
   }
 
   private void deleteAll() {
-    ok(
-        "policy add v --hourly --keep 1"); // gives the pool a configuration and therefore an audit
-                                           // log
+    ok("policy add v --hourly --keep 1"); // gives the pool a configuration and therefore an audit
+    // log
     assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would move");
     var back = ok("bucket delete " + URL + " v@monday").split("to undo: lumeo ", 2)[1].strip();
     assertThat(ok("bucket list " + URL)).doesNotContain("v@monday");

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.RetentionPolicy;
@@ -242,7 +242,8 @@ final class DriverContract {
             new Change.RollBack(uuid, uuid, true, null))) {
       assertThatThrownBy(() -> target.system().plan(use)).hasMessageContaining("incomplete copy");
     }
-    var inspection = new SnapshotInspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
+    var inspection =
+        new SnapshotInspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
     assertThatThrownBy(() -> target.system().inspect(inspection, ProgressMonitor.none()))
         .hasMessageContaining("incomplete copy");
     if (random.nextInt(4) > 0) {
@@ -311,9 +312,13 @@ final class DriverContract {
 
   private static PlanOutcome apply(StorageSystem system, Change change)
       throws StorageSystemException {
-    try { return system.apply(system.planFromCachedState(change), ProgressMonitor.none()); } catch (StorageSystemException.StalePlan _) {
-// The history also changes storage behind the driver. Plan again, as the change pipeline does.
-return system.apply(system.plan(change), ProgressMonitor.none()); }
+    try {
+      return system.apply(system.planFromCachedState(change), ProgressMonitor.none());
+    } catch (StorageSystemException.StalePlan _) {
+      // The history also changes storage behind the driver. Plan again, as the change pipeline
+      // does.
+      return system.apply(system.plan(change), ProgressMonitor.none());
+    }
   }
 
   private static Volume find(DriverFixture site, String uuid) throws StorageSystemException {

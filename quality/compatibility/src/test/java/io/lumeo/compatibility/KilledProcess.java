@@ -117,7 +117,8 @@ public final class KilledProcess {
   public static void main(String[] arguments) throws InvalidJsonException, StorageSystemException {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
-      var all = new SnapshotInspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
+      var all =
+          new SnapshotInspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
       system.inspect(all, ProgressMonitor.none());
       return;
     }

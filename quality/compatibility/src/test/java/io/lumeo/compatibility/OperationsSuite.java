@@ -8,8 +8,8 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.AutoExtendDecision.Grow;
 import io.lumeo.policies.AutoExtendInputs;
 import io.lumeo.policies.AutoExtendPolicy;
-import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.AutoExtendTargetKind;
+import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.RetentionCandidate;
 import io.lumeo.policies.RetentionPlanner;
@@ -311,7 +311,8 @@ public abstract class OperationsSuite {
             Duration.ZERO,
             new SizeOrPercent.Bytes(0),
             Duration.ZERO);
-    var space = new AutoExtendInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
+    var space =
+        new AutoExtendInputs.BackingSpace(1 << 30, 1 << 30, pool.unitBytes(), 1, 0, List.of());
     var facts =
         new AutoExtendInputs(
             AutoExtendTargetKind.POOL_DATA,

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;

@@ -270,7 +270,8 @@ class ClusterMembershipTest {
 
     assertRefused(
         () ->
-            cluster.call(new ClusterAdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
+            cluster.call(
+                new ClusterAdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, forEver)),
         Code.INVALID,
         "at most");
   }
@@ -317,14 +318,17 @@ class ClusterMembershipTest {
     it.cluster.call(new ClusterAdminRequest.RemoveMaster(other));
     var last = it.cluster.leader();
     assertRefused(
-        () -> it.cluster.call(new ClusterAdminRequest.RemoveMaster(last)), Code.REFUSED, "only master");
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveMaster(last)),
+        Code.REFUSED,
+        "only master");
   }
 
   @SeededTest(seeds = 1)
   void aTokenLetsOneNodeJoinOnce(Random random) throws IOException {
     var cluster = new SimulatedCluster(random, Shape.SMALL);
     cluster.call(
-        new ClusterAdminRequest.AddToken("secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
+        new ClusterAdminRequest.AddToken(
+            "secret", PeerIdentity.Role.DATANODE, Duration.ofHours(1)));
     var leader = cluster.master(cluster.leader());
     var first = new PeerIdentity(PeerIdentity.Role.DATANODE, "first");
 

@@ -8,8 +8,8 @@ import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -83,7 +83,8 @@ final class ErasureCodingFixture {
                     new RedundancyPolicy(3, coding),
                     "",
                     content ->
-                        new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
+                        new ClusterFileChange.Put(
+                            path, content, new TreeMap<>(), FilePrecondition.NONE));
     long id = cluster.await(onLoop(put)).id();
     uploaded.put(id, bytes);
     return id;
@@ -138,7 +139,11 @@ final class ErasureCodingFixture {
   /// Rewrites silently corrupted segments, as `client verify` does.
   void repair(List<DamagedFileRange> flaws) throws ClusterException {
     for (long segment :
-        flaws.stream().filter(DamagedFileRange::silent).map(DamagedFileRange::segment).distinct().toList()) {
+        flaws.stream()
+            .filter(DamagedFileRange::silent)
+            .map(DamagedFileRange::segment)
+            .distinct()
+            .toList()) {
       cluster.await(onLoop(() -> client.rewrite(segment)));
     }
   }

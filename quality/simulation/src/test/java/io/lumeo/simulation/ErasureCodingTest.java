@@ -10,13 +10,13 @@ import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.DamagedFileRange;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth.State;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.ErasureCodingStatus;
@@ -73,7 +73,9 @@ class ErasureCodingTest {
     victims.subList(0, 3).forEach(it::destroy);
 
     it.assertReadable();
-    assertThat(it.verify(id)).extracting(DamagedFileRange::node).hasSameElementsAs(victims.subList(0, 3));
+    assertThat(it.verify(id))
+        .extracting(DamagedFileRange::node)
+        .hasSameElementsAs(victims.subList(0, 3));
     it.awaitStable();
     assertThat(it.verify(id)).isEmpty();
 
@@ -110,7 +112,9 @@ class ErasureCodingTest {
         .containsExactly(tuple(State.UNAVAILABLE, 256L));
     assertThat(it.status().healing().unavailable()).isEqualTo(3);
     assertRefused(
-        () -> it.cluster.call(new ClusterAdminRequest.RemoveNode(nodes.get(1))), Code.REFUSED, "only");
+        () -> it.cluster.call(new ClusterAdminRequest.RemoveNode(nodes.get(1))),
+        Code.REFUSED,
+        "only");
     assertThatThrownBy(() -> it.read(id)).hasMessageContaining("only 2 of the 3+2 fragments");
 
     List.of(0, 1, 4).forEach(number -> it.cluster.start(nodes.get(number)));

@@ -179,7 +179,9 @@ class ErasureModelTest {
     private void purge(long id) {
       if (purged.size() < FILES - 1 && purged.add(id)) {
         var _ =
-            cluster.send(new ClusterFileRequest.ApplyChange(random.nextLong(), new ClusterFileChange.Purge(id)));
+            cluster.send(
+                new ClusterFileRequest.ApplyChange(
+                    random.nextLong(), new ClusterFileChange.Purge(id)));
       }
     }
 

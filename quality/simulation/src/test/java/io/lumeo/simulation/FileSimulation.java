@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.AsyncFileClient;
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
@@ -145,7 +145,9 @@ final class FileSimulation {
         upgrade.next();
       } else if (!hasRule()) {
         // Refused until the last master is upgraded.
-        var _ = cluster.send(new ClusterFileRequest.ApplyChange(step + 1, new ClusterFileChange.SetRule(rule)));
+        var _ =
+            cluster.send(
+                new ClusterFileRequest.ApplyChange(step + 1, new ClusterFileChange.SetRule(rule)));
       } else {
         step("gateway-" + (1 + random.nextInt(2)));
       }
@@ -269,7 +271,8 @@ final class FileSimulation {
       int number = 1 + random.nextInt(3);
       watch(
           gateway,
-          clients.upload(gateway, bytes(), it -> new ClusterFileChange.PutPart(upload, number, it, "")),
+          clients.upload(
+              gateway, bytes(), it -> new ClusterFileChange.PutPart(upload, number, it, "")),
           _ -> {});
     }
   }
@@ -342,7 +345,8 @@ final class FileSimulation {
   }
 
   private void applied(byte[] entry, Object outcome, ClusterState state) {
-    var command = ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+    var command =
+        ClusterMetadataCommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
     trace.add(() -> "  commit %s = %s".formatted(command, outcome));
     upgrade.check(command);
     var commands = ((ClusterMetadataCommand.Batch) command).commands();
@@ -396,7 +400,8 @@ final class FileSimulation {
   }
 
   private List<FileVersion> versions() {
-    var all = cluster.state().files().list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", ""));
+    var all =
+        cluster.state().files().list(FileListingQuery.of(FileListingQuery.Scope.VERSIONS, "", ""));
     return all.files().stream().filter(file -> !file.deleteMarker()).toList();
   }
 

@@ -11,16 +11,16 @@ import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.TestRepetitions;
@@ -122,7 +122,9 @@ class FilesTest {
                     none,
                     RedundancyPolicy.DEFAULT,
                     "",
-                    it -> new ClusterFileChange.Put("slow", it, new TreeMap<>(), FilePrecondition.NONE))));
+                    it ->
+                        new ClusterFileChange.Put(
+                            "slow", it, new TreeMap<>(), FilePrecondition.NONE))));
     assertThat(cluster.await(clients.read(ONE, head("slow")))).isEqualTo(bytes);
   }
 
@@ -135,7 +137,8 @@ class FilesTest {
         return service.handle(from, request);
       }
       return switch (request) {
-        case ClusterFileRequest.ApplyChange _ -> released.thenCompose(_ -> service.handle(from, request));
+        case ClusterFileRequest.ApplyChange _ ->
+            released.thenCompose(_ -> service.handle(from, request));
         case MasterRequest<?> _ -> new CompletableFuture<Ack>();
         default -> service.handle(from, request);
       };
@@ -164,7 +167,8 @@ class FilesTest {
       if (request instanceof DatanodeRequest.Write write) {
         writtenUpTo.accumulateAndGet(write.offset() + write.data().byteSize(), Math::max);
       }
-      if (request instanceof ClusterFileRequest.ApplyChange(_, ClusterFileChange.AppendSpan append)) {
+      if (request
+          instanceof ClusterFileRequest.ApplyChange(_, ClusterFileChange.AppendSpan append)) {
         asked.add(append.index());
         return released.thenCompose(_ -> service.handle(from, request));
       }
@@ -191,7 +195,8 @@ class FilesTest {
     cluster.await(clients.on(OTHER, _ -> reader.read(0, 1)));
     long pid = segmentOf(id).slot().pid();
 
-    cluster.call(new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("junk").id())));
+    cluster.call(
+        new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("junk").id())));
     cluster.runUntil("the segment is gone", () -> cluster.state().extent(pid).isEmpty());
     cluster.run(Duration.ofSeconds(30));
 
@@ -261,7 +266,8 @@ class FilesTest {
             cluster.state().extent(segment.slot().pid()).orElseThrow().phase()
                 == ExtentMetadata.Phase.LOST);
 
-    cluster.call(new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("lost").id())));
+    cluster.call(
+        new ClusterFileRequest.ApplyChange(1, new ClusterFileChange.Purge(head("lost").id())));
     cluster.call(new ClusterFileRequest.Collect());
 
     assertThat(totals().segments()).isZero();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
@@ -86,7 +86,8 @@ final class LinearizableReadSimulation {
     var empty = new ClusterFileChange.UploadContent(0, 0, null, "etag");
     var put = new ClusterFileChange.Put(PATH, empty, new TreeMap<>(), FilePrecondition.NONE);
     for (var master : masters) {
-      send(master, new ClusterFileRequest.ApplyChange(++changes, put), changed -> saw(changed.id()));
+      send(
+          master, new ClusterFileRequest.ApplyChange(++changes, put), changed -> saw(changed.id()));
     }
   }
 

@@ -11,8 +11,8 @@ import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.testing.SeededTest;
@@ -86,7 +86,10 @@ class MasterFailuresTest {
         Code.NOT_LEADER,
         "master");
     assertThat(
-            it.callMaster(left, new ClusterAdminRequest.GetStatus(true)).problems().getFirst().message())
+            it.callMaster(left, new ClusterAdminRequest.GetStatus(true))
+                .problems()
+                .getFirst()
+                .message())
         .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));

@@ -9,9 +9,9 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterProblemFactory;
@@ -41,7 +41,8 @@ class MasterRollbackTest {
     cluster.rollBackMasters(entries);
     cluster.start("datanode-4");
     for (int i = 0; cluster.state().lastCommandIndex() <= lastDecision; i++) {
-      cluster.call(new ClusterAdminRequest.AddToken("token-" + i, PeerIdentity.Role.GATEWAY, seconds(60)));
+      cluster.call(
+          new ClusterAdminRequest.AddToken("token-" + i, PeerIdentity.Role.GATEWAY, seconds(60)));
       cluster.log.depose();
     }
     assertThat(it.status().haltReason())
@@ -54,7 +55,8 @@ class MasterRollbackTest {
     cluster.run(seconds(30));
     assertRefused(
         () -> cluster.attach("gateway-2", ClusterScenario.VOLUME), Code.FAILED, "rolled back");
-    assertRefused(() -> cluster.call(new ClusterFileRequest.Head("file")), Code.FAILED, "rolled back");
+    assertRefused(
+        () -> cluster.call(new ClusterFileRequest.Head("file")), Code.FAILED, "rolled back");
     assertRefused(() -> cluster.backUp("old", false), Code.FAILED, "rolled back");
     assertThat(deletions).isEmpty();
 
@@ -103,7 +105,8 @@ class MasterRollbackTest {
     cluster.start("datanode-1");
     cluster.run(seconds(30));
 
-    assertThat(it.status().haltReason()).contains(ClusterProblemFactory.rollbackDetected("datanode-1"));
+    assertThat(it.status().haltReason())
+        .contains(ClusterProblemFactory.rollbackDetected("datanode-1"));
     assertThat(deletions).isEmpty();
   }
 

@@ -21,7 +21,8 @@ final class NextProtocolVersion {
 
   /// Whether the record or field in this line of a [RecordedWireSchema] counts as new.
   static boolean introduces(String line) {
-    return line.matches("(record|field) ClusterFileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
+    return line.matches(
+        "(record|field) ClusterFileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
   }
 
   private static boolean introduces(ClusterMetadataCommand command) {

@@ -21,7 +21,8 @@ import java.util.Random;
 
 /// Masters that are restored from a backup, and backups of the data.
 class RestoreTest {
-  private static final ClusterAdminRequest.Restore REPORT = new ClusterAdminRequest.Restore(List.of());
+  private static final ClusterAdminRequest.Restore REPORT =
+      new ClusterAdminRequest.Restore(List.of());
 
   @SeededTest(seeds = 40, nightly = 2000)
   void newerDataOnDatanodesIsKeptAndReported(Random random) throws IOException {
@@ -143,7 +144,9 @@ class RestoreTest {
         () -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
     ClusterScenario.assertRefused(
-        () -> it.cluster.call(new ClusterAdminRequest.HoldBackup("b", true)), Code.STALE, "aborted");
+        () -> it.cluster.call(new ClusterAdminRequest.HoldBackup("b", true)),
+        Code.STALE,
+        "aborted");
   }
 
   @SeededTest(seeds = 6, nightly = 200)

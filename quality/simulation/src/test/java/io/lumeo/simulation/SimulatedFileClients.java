@@ -58,12 +58,15 @@ final class SimulatedFileClients {
     return upload(
         gateway,
         bytes,
-        content -> new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
+        content ->
+            new ClusterFileChange.Put(path, content, new TreeMap<>(), FilePrecondition.NONE));
   }
 
   /// The etag is the bytes in hex, so that every version says what it must hold.
   CompletableFuture<ClusterFileRequest.ChangeReply> upload(
-      String gateway, byte[] bytes, Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
+      String gateway,
+      byte[] bytes,
+      Function<ClusterFileChange.UploadContent, ClusterFileChange> change) {
     return on(
         gateway,
         client -> {

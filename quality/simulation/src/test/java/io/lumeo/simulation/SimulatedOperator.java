@@ -106,7 +106,9 @@ final class SimulatedOperator {
 
   /// So that a copy takes up to a second, and much happens meanwhile.
   void slowDownRepair() {
-    send(new ClusterAdminRequest.LimitRepair(cluster.shape.geometry().extentBytes() << random.nextInt(3)));
+    send(
+        new ClusterAdminRequest.LimitRepair(
+            cluster.shape.geometry().extentBytes() << random.nextInt(3)));
   }
 
   boolean isIdle() {

@@ -1,8 +1,8 @@
 package io.lumeo.simulation;
 
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +24,8 @@ final class VolumeModelRegistry {
     return models.computeIfAbsent(uuid, VolumeModel::new);
   }
 
-  void follow(ClusterMetadataCommand command, ClusterMetadataCommandResult outcome, ClusterState after) {
+  void follow(
+      ClusterMetadataCommand command, ClusterMetadataCommandResult outcome, ClusterState after) {
     if (command instanceof ClusterMetadataCommand.Batch batch
         && outcome instanceof ClusterMetadataCommandResult.Batch each) {
       for (int i = 0; i < batch.commands().size(); i++) {

@@ -9,9 +9,9 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthStatus;
@@ -563,8 +563,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
   }
 
   @Override
-  public synchronized SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public synchronized SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     failToRead();
     if (progress.isCancelled()) {
       throw new StorageSystemException.Cancelled("the inspection was stopped");
@@ -607,7 +607,8 @@ public final class InMemoryStorageSystem implements StorageSystem {
                     "checksum of " + path, snapshot.readable, total)));
     var copied = new ArrayList<String>();
     for (var path : request.copyOut()) {
-      checks.add(new SnapshotInspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
+      checks.add(
+          new SnapshotInspectionReport.CheckOutcome("copy " + path, snapshot.readable, path));
       if (snapshot.readable && request.downloadTo() != null) {
         copied.add(download(path, request.downloadTo()));
       } else if (snapshot.readable) {

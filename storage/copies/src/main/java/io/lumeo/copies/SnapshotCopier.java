@@ -373,8 +373,8 @@ public final class SnapshotCopier {
       return begin(beginCopyChange(request, proposal, sectors.addTo(request.tags())));
     }
 
-    private Optional<SnapshotCopyResult> verifyAndComplete(SnapshotCopyPreview proposal, String uuid)
-        throws StorageSystemException {
+    private Optional<SnapshotCopyResult> verifyAndComplete(
+        SnapshotCopyPreview proposal, String uuid) throws StorageSystemException {
       var copy = target.basicInventory().volume(uuid).orElseThrow(() -> notFound(target, uuid));
       var pair = new SnapshotCopyPair(proposal.snapshot(), copy);
       var fingerprint = verifier.fingerprint(pair).map(VolumeTags::fingerprint);
@@ -417,7 +417,8 @@ public final class SnapshotCopier {
               .formatted(pair.snapshot().name(), pair.copy().name()));
     }
 
-    private SnapshotCopyResult result(Volume copy, Optional<SnapshotCopyPair> base, boolean unchanged) {
+    private SnapshotCopyResult result(
+        Volume copy, Optional<SnapshotCopyPair> base, boolean unchanged) {
       return new SnapshotCopyResult(
           copy.uuid(),
           copy.name(),
@@ -480,7 +481,8 @@ public final class SnapshotCopier {
   }
 
   /// A clone of the base has the base's size, which may be too small.
-  private void extendIfNeeded(String copy, SnapshotCopyPreview proposal) throws StorageSystemException {
+  private void extendIfNeeded(String copy, SnapshotCopyPreview proposal)
+      throws StorageSystemException {
     long currentBytes =
         proposal
             .resumable()

@@ -1,9 +1,9 @@
 package io.lumeo.storage;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.health.HealthCheckResult;
@@ -188,8 +188,8 @@ public abstract class ForwardingStorageSystem implements StorageSystem {
   }
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return forward(target -> target.inspect(request, progress));
   }
 }

@@ -21,13 +21,17 @@ public final class IoExceptionMapper {
   ///
   /// @param action the action that failed: `take snapshot 'day'`
   public static StorageSystemException map(String action, IOException failure) {
-    var text = "could not %s: %s".formatted(action, ProblemDescribingException.problemOf(failure).detail());
+    var text =
+        "could not %s: %s"
+            .formatted(action, ProblemDescribingException.problemOf(failure).detail());
     return switch (failure) {
       case StorageException known -> map(text, known);
       case InterruptedIOException _ -> new Cancelled(text);
       default ->
           new CommandFailed(
-              text, failure, ProblemDescribingException.problemOf(failure).remedies().toArray(Remedy[]::new));
+              text,
+              failure,
+              ProblemDescribingException.problemOf(failure).remedies().toArray(Remedy[]::new));
     };
   }
 

@@ -8,7 +8,8 @@ import io.lumeo.problem.Remedy;
 /// A failure of a storage operation, with one subclass per cause. The message is one line that
 /// gives the failure, its subject, the reason and a fix.
 @SuppressWarnings("serial") // never serialized
-public abstract sealed class StorageSystemException extends Exception implements ProblemDescribingException {
+public abstract sealed class StorageSystemException extends Exception
+    implements ProblemDescribingException {
   private final transient Problem problem;
 
   private StorageSystemException(Problem problem) {

@@ -182,12 +182,15 @@ public class InventoryTest {
   @Test
   void anInspectionThatCheckedNothingHasNotPassed() {
     assertThat(new SnapshotInspectionReport(List.of(), List.of()).passed()).isFalse();
-    assertThat(new SnapshotInspectionReport(List.of(finding(true), finding(false)), List.of()).passed())
+    assertThat(
+            new SnapshotInspectionReport(List.of(finding(true), finding(false)), List.of())
+                .passed())
         .isFalse();
     assertThat(new SnapshotInspectionReport(List.of(finding(true)), List.of()).passed()).isTrue();
     var unknown = new SnapshotInspectionReport.CheckOutcome("ntfs", Verdict.NOT_VERIFIABLE, "");
     assertThat(List.of(unknown, finding(true), finding(false)))
-        .extracting(other -> new SnapshotInspectionReport(List.of(unknown, other), List.of()).verdict())
+        .extracting(
+            other -> new SnapshotInspectionReport(List.of(unknown, other), List.of()).verdict())
         .containsExactly(Verdict.NOT_VERIFIABLE, Verdict.PASSED, Verdict.FAILED);
   }
 

@@ -92,9 +92,12 @@ class ModelValueTypesTest {
             new PlanOutcome("1", PlanOutcome.Result.UNDONE, List.of("v"), List.of(), List.of()));
     assertThat(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()))
         .isEqualTo(new UsageSample("v", new SpaceUsage(2, 1), null, HealthStatus.ok()));
-    assertThat(new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")))
+    assertThat(
+            new SnapshotInspectionRequest(
+                "s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")))
         .isEqualTo(
-            new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")));
+            new SnapshotInspectionRequest(
+                "s", true, List.of(), Map.of(), List.of("etc"), Path.of("/r")));
     assertThat(new FileSystemInfo("xfs", null, "/srv", null))
         .isNotEqualTo(new FileSystemInfo("xfs", null, null, null));
     assertThat(new FileSystemInfo("crypto_LUKS", "u", null, null).isLocked()).isTrue();

@@ -1,7 +1,7 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliHostOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.SelectedCluster;
 import io.lumeo.storage.StorageSystemException;

@@ -17,7 +17,9 @@ final class DirectoryRuleOptions extends ClusterOptions {
   static final class RetentionConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      return text.equals("forever") ? DirectoryStorageRule.FOREVER : new DurationConverter().convert(text);
+      return text.equals("forever")
+          ? DirectoryStorageRule.FOREVER
+          : new DurationConverter().convert(text);
     }
   }
 

@@ -16,10 +16,12 @@ import java.util.function.Function;
 record LvmCliSession(CliSession session) {
   @FunctionalInterface
   interface ServiceCall<S> {
-    ChangeSetResult on(S service, StorageAddress address) throws StorageSystemException, IOException;
+    ChangeSetResult on(S service, StorageAddress address)
+        throws StorageSystemException, IOException;
   }
 
-  int onGroup(CliChangeOptions options, StorageAddress address, ServiceCall<VolumeGroupService> call)
+  int onGroup(
+      CliChangeOptions options, StorageAddress address, ServiceCall<VolumeGroupService> call)
       throws StorageSystemException, IOException {
     return run(options, address, VolumeGroupService::new, call);
   }

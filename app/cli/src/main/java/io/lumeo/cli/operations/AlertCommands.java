@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.monitoring.AlertService;

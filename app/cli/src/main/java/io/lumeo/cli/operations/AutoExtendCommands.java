@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.AutoExtendExplanation;
+import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.MaintenanceService;
 import io.lumeo.service.policy.PolicyRunService;

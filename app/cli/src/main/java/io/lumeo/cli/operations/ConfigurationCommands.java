@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationResult;
-import io.lumeo.cli.CliSession;
+import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DurationConverter;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;

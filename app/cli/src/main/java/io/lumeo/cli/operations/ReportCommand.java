@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.OutputOption;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.service.local.StorageSystemSelector;

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliHostOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ResultPrinter.Column;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.service.policy.PolicyService;

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.service.local.DaemonRunnerService;
 import io.lumeo.service.local.HostConnector;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.ByteSize;
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.service.config.LocalConfigAndStateService;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.CliSession;
 import io.lumeo.cli.CliConfigurationOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.ProgressBar;
@@ -36,7 +36,8 @@ final class PoolDumpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     where.setMetadata(file);
-    var files = new OfflinePoolService(session.context(new CliConfigurationOptions()), where.pool());
+    var files =
+        new OfflinePoolService(session.context(new CliConfigurationOptions()), where.pool());
     var console = session.console();
     try (var bar = new ProgressBar(console.err(), TerminalDetector.isOnlyStderrATerminal())) {
       files.dump(console.bytes(), bar);

@@ -106,7 +106,8 @@ final class PoolCommands {
           "nothing to extend; give --data or --metadata, for example --data +10G");
     }
     var pools = new PoolService(session.context(options));
-    return session.print(options, pools.extend(StorageCommandRegistry.orDefault(address), data, metadata));
+    return session.print(
+        options, pools.extend(StorageCommandRegistry.orDefault(address), data, metadata));
   }
 
   /// `--data` and `--metadata` name the files of a pool in every command. Followed by a size, they

@@ -280,7 +280,10 @@ final class VolumeCommands {
       })
   int delete(
       @Mixin DeleteOptions options,
-      @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommandRegistry.VOLUME)
+      @Parameters(
+              paramLabel = "VOLUME",
+              arity = "1..*",
+              description = StorageCommandRegistry.VOLUME)
           List<StorageAddress> addresses)
       throws StorageSystemException, IOException {
     return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());

@@ -443,7 +443,8 @@ class LvmCommandsTest {
           throws HostCommandException, InterruptedException {
         var result = host.run(command);
         if (command.arguments().contains("fullreport") && left.getAndDecrement() > 0) {
-          host.run(HostCommand.of(LvmCommandBuilder.of("lvchange", "--addtag", "agent", "vg/logs")));
+          host.run(
+              HostCommand.of(LvmCommandBuilder.of("lvchange", "--addtag", "agent", "vg/logs")));
         }
         return result;
       }

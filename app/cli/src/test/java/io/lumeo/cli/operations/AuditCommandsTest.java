@@ -3,8 +3,8 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.ExecutedCommand;
 import io.lumeo.audit.SecretRedactor;

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.forecasts.MetricsPoll;

@@ -198,8 +198,7 @@ class ListCommandsTest {
   }
 
   @Test
-  void reportCoversAllOrOneSystemAndWarnsWithoutAgent()
-      throws IOException, InterruptedException {
+  void reportCoversAllOrOneSystemAndWarnsWithoutAgent() throws IOException, InterruptedException {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
     var parts = new HostResolver(lumeo.surroundings()).agentParts(AgentMonitoring.factory("1"));

@@ -3,14 +3,14 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.cli.lvm.HostFixture;

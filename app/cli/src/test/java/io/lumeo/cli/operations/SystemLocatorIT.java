@@ -50,7 +50,9 @@ class SystemLocatorIT {
     assertThatThrownBy(() -> locator().locate(""))
         .hasMessageContaining("must be selected explicitly");
     var warnings = new ArrayList<String>();
-    assertThat(locator().all(warnings::add)).map(ResolvedStorageSystem::prefix).containsExactly("local");
+    assertThat(locator().all(warnings::add))
+        .map(ResolvedStorageSystem::prefix)
+        .containsExactly("local");
     assertThat(warnings).hasSize(1);
     assertThat(nameOf("web9")).isEqualTo("ssh-web9");
     assertThat(nameOf("", "--dir", pool.toString())).startsWith("pool-");

@@ -73,8 +73,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void allSystemsAreListedOnceWithResolvablePrefixes()
-      throws StorageSystemException, IOException {
+  void allSystemsAreListedOnceWithResolvablePrefixes() throws StorageSystemException, IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add))

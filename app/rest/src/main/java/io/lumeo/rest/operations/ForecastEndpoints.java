@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the overview, forecasts and time series.
 record ForecastEndpoints(
-    AgentFacade managed, StorageSystemRegistry systems, MonitoringService monitoring, String version)
+    AgentFacade managed,
+    StorageSystemRegistry systems,
+    MonitoringService monitoring,
+    String version)
     implements EndpointGroup {
   private static final int DEFAULT_POINTS = 300;
   private static final int MAX_POINTS = 2000;
@@ -105,7 +108,9 @@ record ForecastEndpoints(
         RegisteredStorageSystem member, HealthOverview.Condition condition, Instant now) {
       var doctor = member.commandTarget().applyTo(RemedyAction.DIAGNOSE.of()).command();
       return new OverviewProblem(
-          condition.status() == DisplayedHealthStatus.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
+          condition.status() == DisplayedHealthStatus.CRITICAL
+              ? Severity.CRITICAL
+              : Severity.WARNING,
           "%s on %s is not healthy".formatted(condition.object(), member.name()),
           condition.reason(),
           member.name(),

@@ -6,8 +6,8 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.RequestContext;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.CloseableProgressMonitor;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -16,7 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// Connects a service to an HTTP request. The request itself is the confirmation.
-public record HttpUserInteraction(RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
+public record HttpUserInteraction(
+    RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
     implements UserInteraction {
   static ServerServiceContext context(StorageSystemRegistry systems, RequestContext call)
       throws StorageException {

@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.migration.MigrationResult;
 import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationStatus.State;
-import io.lumeo.agent.migration.MigrationResult;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.http.ApiResponse;

@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.runs.SnapshotCopyStatus;
-import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
+import io.lumeo.agent.runs.SnapshotCopyStatus;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.VolumeSelector;
@@ -14,11 +14,11 @@ import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.JobSchedule;
-import io.lumeo.policies.RetentionPreview;
 import io.lumeo.policies.RetentionCalendarPeriod;
 import io.lumeo.policies.RetentionPolicy;
-import io.lumeo.rest.Paginator;
+import io.lumeo.policies.RetentionPreview;
 import io.lumeo.rest.EndpointGroup;
+import io.lumeo.rest.Paginator;
 import io.lumeo.rest.operations.PolicyView.ReplicationView;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
 import io.lumeo.service.policy.PolicyRunService;
@@ -40,7 +40,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for policies, their runs, retention and growth.
-record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems) implements EndpointGroup {
+record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
+    implements EndpointGroup {
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
 
@@ -228,7 +229,9 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems) imple
   }
 
   private static void put(
-      Map<RetentionCalendarPeriod, Integer> buckets, RetentionCalendarPeriod bucket, @Nullable Integer count) {
+      Map<RetentionCalendarPeriod, Integer> buckets,
+      RetentionCalendarPeriod bucket,
+      @Nullable Integer count) {
     if (count != null && count != 0) {
       buckets.put(bucket, count(bucket.configKey(), count));
     }
@@ -288,7 +291,8 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems) imple
 
     var wanted = call.query("policy");
     var runs =
-        new PolicyRunService(HttpUserInteraction.context(systems, call).withHost(call.query("system")));
+        new PolicyRunService(
+            HttpUserInteraction.context(systems, call).withHost(call.query("system")));
     var lines =
         runs.retention(wanted.orElse(null)).rows().stream()
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))

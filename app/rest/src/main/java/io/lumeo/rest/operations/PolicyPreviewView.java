@@ -10,4 +10,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param truncatedAt the time at which the calendar was cut off; null if it is complete
 public record PolicyPreviewView(
-    List<UpcomingPolicyRun> next, List<RetentionPreview.Day> calendar, @Nullable Instant truncatedAt) {}
+    List<UpcomingPolicyRun> next,
+    List<RetentionPreview.Day> calendar,
+    @Nullable Instant truncatedAt) {}

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.agent.runs.PolicyStatus;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,12 +3,12 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
-import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.UserRole;
-import io.lumeo.rest.Paginator;
 import io.lumeo.rest.EndpointGroup;
+import io.lumeo.rest.Paginator;
 import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
@@ -127,7 +127,10 @@ final class RemoteDriverEndpoints implements EndpointGroup {
       throws StorageSystemException, IOException {
     return ApiResponse.ok(
         driver.recover(
-            HttpUserInteraction.context(systems, call), system(call), call.pathParam("plan"), finish));
+            HttpUserInteraction.context(systems, call),
+            system(call),
+            call.pathParam("plan"),
+            finish));
   }
 
   private static String system(RequestContext call) {

@@ -5,11 +5,11 @@ import io.lumeo.http.ApiResponse;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.HttpBodyType;
 import io.lumeo.http.RequestContext;
-import io.lumeo.pools.PoolAllocationView;
 import io.lumeo.pools.NbdExportView;
+import io.lumeo.pools.PoolAllocationView;
 import io.lumeo.pools.PoolStatusLineView;
-import io.lumeo.rest.Paginator;
 import io.lumeo.rest.EndpointGroup;
+import io.lumeo.rest.Paginator;
 import io.lumeo.service.server.ServedPoolService;
 import java.io.IOException;
 import java.util.Comparator;
@@ -79,7 +79,8 @@ record ServedPoolEndpoints(ServedPoolService served) implements EndpointGroup {
       return ApiResponse.ok(export.get());
     }
     var exports = served.exports(call.pathParam("system"));
-    var some = exports.stream().map(NbdExportView::name).limit(10).collect(Collectors.joining(", "));
+    var some =
+        exports.stream().map(NbdExportView::name).limit(10).collect(Collectors.joining(", "));
     throw new StorageException.NotFound(
         "export '%s' does not exist; available exports: %s".formatted(name, some));
   }

@@ -50,7 +50,8 @@ public record StorageSystemView(
     UNKNOWN
   }
 
-  public static StorageSystemView of(RegisteredStorageSystem member, HealthOverview statuses, boolean served) {
+  public static StorageSystemView of(
+      RegisteredStorageSystem member, HealthOverview statuses, boolean served) {
     return of(member, member.inventory(), statuses, served);
   }
 
@@ -76,7 +77,10 @@ public record StorageSystemView(
         inventory
             .map(statuses::of)
             .orElse(statuses.of(member.name()))
-            .or(state(member) == State.FAILING ? DisplayedHealthStatus.WARNING : DisplayedHealthStatus.OK),
+            .or(
+                state(member) == State.FAILING
+                    ? DisplayedHealthStatus.WARNING
+                    : DisplayedHealthStatus.OK),
         member.lastPoll().orElse(null) instanceof PollResult.Failure missed
             ? missed.reason()
             : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE_WARNING).orElse(null),

@@ -27,7 +27,8 @@ public final class ClientTestAccess {
     return PoolServerClient.health(address, TestTimeouts.HANG);
   }
 
-  public static Optional<RunningServerInfo> find(Path directory, Duration limit) throws IOException {
+  public static Optional<RunningServerInfo> find(Path directory, Duration limit)
+      throws IOException {
     return RunningServerInfo.find(directory, limit);
   }
 }

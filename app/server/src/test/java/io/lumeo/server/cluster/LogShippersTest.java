@@ -76,7 +76,8 @@ class LogShippersTest {
     var logger = new LoggerContext().getLogger("io.lumeo.Part");
     var event = new LoggingEvent("", logger, Level.WARN, forged, thrown, null);
     event.setInstant(TIME);
-    try (var log = ClusterNodeLog.begin(NodeConfiguration.read(configuration, PeerIdentity.Role.MASTER))) {
+    try (var log =
+        ClusterNodeLog.begin(NodeConfiguration.read(configuration, PeerIdentity.Role.MASTER))) {
       log.write(event);
     }
     return directory.resolve("logs/master-1.log");

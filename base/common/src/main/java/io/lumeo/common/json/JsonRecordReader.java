@@ -1,8 +1,8 @@
 package io.lumeo.common.json;
 
 import io.lumeo.common.json.RecordReflectionCache.Component;
-import io.lumeo.problem.Remedy;
 import io.lumeo.problem.EnumFallback;
+import io.lumeo.problem.Remedy;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;

@@ -3,9 +3,9 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRuleUpdate;
-import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.ApiRoute;
 import io.lumeo.http.RequestContext;
@@ -116,7 +116,8 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
   }
 
   private static void requireConfirmation(
-      RequestContext request, DirectoryStorageRule old, DirectoryStorageRule rule) throws IOException {
+      RequestContext request, DirectoryStorageRule old, DirectoryStorageRule rule)
+      throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
           Code.REFUSED,

@@ -6,9 +6,9 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -131,7 +131,8 @@ public final class FileMetadataRoutes {
             request.query("delimiter").orElse(""),
             request.query("after").orElse(""),
             request.number("after_version", 0, Long.MAX_VALUE, 0),
-            (int) request.number("limit", 1, FileListingQuery.MAX_LIMIT, FileListingQuery.MAX_LIMIT));
+            (int)
+                request.number("limit", 1, FileListingQuery.MAX_LIMIT, FileListingQuery.MAX_LIMIT));
     var page = calls.callLeaderOrSelf(stale -> new ClusterFileRequest.ListFiles(query, stale));
     var next = page.next();
     return next == null

@@ -31,8 +31,8 @@ public final class ClusterBackupLocation implements Closeable {
   ///
   /// @param environment provides the `AWS_*` variables
   /// @throws StorageException if the URL is malformed or a variable is missing
-  public static ClusterBackupLocation of(String text, Function<String, Optional<String>> environment)
-      throws IOException {
+  public static ClusterBackupLocation of(
+      String text, Function<String, Optional<String>> environment) throws IOException {
     if (!BucketUrl.hasScheme(text)) {
       return of(Path.of(text));
     }
@@ -53,7 +53,8 @@ public final class ClusterBackupLocation implements Closeable {
     return new ClusterBackupLocation(
         new LocalBackupStore(path.resolveSibling("")),
         new BackupId(
-            isData ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA, String.valueOf(path.getFileName())));
+            isData ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA,
+            String.valueOf(path.getFileName())));
   }
 
   /// Creates a backup atomically and durably.
@@ -62,7 +63,8 @@ public final class ClusterBackupLocation implements Closeable {
   ///   running, `BUSY` if a volume cannot be flushed
   /// @throws StorageException.Failed if an extent is unreadable, unless it is a fragment that the
   ///   rest of its stripe can rebuild
-  public ClusterBackupSummary create(ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
+  public ClusterBackupSummary create(
+      ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
       throws IOException {
     requireNotABackup();
     return switch (kind) {
@@ -90,7 +92,8 @@ public final class ClusterBackupLocation implements Closeable {
   /// Deletes the backups of a kind that are dated before `before`, except the latest.
   ///
   /// @throws IOException if they cannot be listed or deleted
-  public void expire(ClusterBackupKind kind, Instant before, ProgressMonitor progress) throws IOException {
+  public void expire(ClusterBackupKind kind, Instant before, ProgressMonitor progress)
+      throws IOException {
     var oldest = kind.nameAt(before.isBefore(Instant.EPOCH) ? Instant.EPOCH : before);
     var expired =
         kind.listNewestFirst(store).stream().skip(1).filter(name -> name.compareTo(oldest) < 0);
@@ -136,7 +139,8 @@ public final class ClusterBackupLocation implements Closeable {
                     .withInstruction("specify the location that was used with '{command}'")));
     return switch (found.kind()) {
       case METADATA ->
-          MasterMetadataArchive.unpack(store.readArchive(found.name()), store.locationOf(found.name()));
+          MasterMetadataArchive.unpack(
+              store.readArchive(found.name()), store.locationOf(found.name()));
       case DATA -> new DataBackupReader(store, found.name()).metadata();
     };
   }

@@ -54,5 +54,6 @@ sealed interface ClusterBackupStore extends Closeable permits LocalBackupStore, 
 
   PendingBackup begin(ProgressMonitor progress) throws IOException;
 
-  void delete(ClusterBackupKind kind, List<String> names, ProgressMonitor progress) throws IOException;
+  void delete(ClusterBackupKind kind, List<String> names, ProgressMonitor progress)
+      throws IOException;
 }

@@ -64,7 +64,8 @@ final class DataBackupWriter {
   }
 
   /// The masters allow one backup at a time, which also protects the staging area.
-  static ClusterBackupSummary create(ClusterAdminClient admin, ClusterBackupStore store, ProgressMonitor progress)
+  static ClusterBackupSummary create(
+      ClusterAdminClient admin, ClusterBackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
     try (var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false))) {

@@ -41,15 +41,18 @@ final class MasterMetadataArchive {
 
   private MasterMetadataArchive() {}
 
-  static ClusterBackupSummary create(ClusterAdminClient admin, ClusterBackupStore store) throws IOException {
+  static ClusterBackupSummary create(ClusterAdminClient admin, ClusterBackupStore store)
+      throws IOException {
     return write(MasterBackupContents.fetch(admin, UUID.randomUUID().toString(), false), store);
   }
 
-  static ClusterBackupSummary write(MasterBackupContents saved, ClusterBackupStore store) throws IOException {
+  static ClusterBackupSummary write(MasterBackupContents saved, ClusterBackupStore store)
+      throws IOException {
     var takenAt = saved.description().takenAt();
     var name = ClusterBackupKind.METADATA.nextName(store, takenAt);
     store.putArchive(name, pack(saved));
-    return new ClusterBackupSummary(store.locationOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
+    return new ClusterBackupSummary(
+        store.locationOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
   }
 
   /// Entry names are never used as file system paths.

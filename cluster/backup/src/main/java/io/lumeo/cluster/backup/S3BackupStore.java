@@ -27,8 +27,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A [ClusterBackupStore] in an S3 bucket. A metadata archive is one object that any tool can download;
-/// data backups use [DirectoryBackupRepository].
+/// A [ClusterBackupStore] in an S3 bucket. A metadata archive is one object that any tool can
+/// download; data backups use [DirectoryBackupRepository].
 final class S3BackupStore implements ClusterBackupStore {
   private static final int MAX_ARCHIVE_BYTES = 1 << 30;
 

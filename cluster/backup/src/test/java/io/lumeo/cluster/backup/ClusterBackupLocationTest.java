@@ -73,7 +73,8 @@ class ClusterBackupLocationTest {
 
   private Path write(Instant at) throws IOException {
     var description = new MasterBackupContents.BackupDescriptor("cluster", at, List.of());
-    var saved = MasterBackupContents.ofState(description, new ClusterState(ExtentGeometry.STANDARD));
+    var saved =
+        MasterBackupContents.ofState(description, new ClusterState(ExtentGeometry.STANDARD));
     return Path.of(place.write(saved).path());
   }
 }

@@ -179,8 +179,8 @@ final class AsyncDisk {
   CompletableFuture<Ack> stop() {
     stopping = true;
     completeIfDrained();
-    return drained.thenCompose(
-        _ -> isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : FutureCombinators.done());
+    return drained.thenCompose(_ ->
+        isOnline() ? loop.runBlocking(() -> flushStore(disk.store())) : FutureCombinators.done());
   }
 
   /// Takes the disk offline and fails all pending calls if one hangs. Called on each heartbeat.

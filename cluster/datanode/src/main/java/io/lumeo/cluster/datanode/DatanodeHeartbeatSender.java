@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /// Sends heartbeats to the masters and serves their requests for replica reports.
 final class DatanodeHeartbeatSender {
-  private static final System.Logger LOG = System.getLogger(DatanodeHeartbeatSender.class.getName());
+  private static final System.Logger LOG =
+      System.getLogger(DatanodeHeartbeatSender.class.getName());
 
   private final EventLoop loop;
   private final Datanode.Settings settings;

@@ -105,7 +105,9 @@ final class ReplicaBlockCounter {
           }
           return Ack.OK;
         }),
-        _ -> FutureCombinators.done()); // the disk is offline or stopped, so its replicas are not reported
+        _ ->
+            FutureCombinators
+                .done()); // the disk is offline or stopped, so its replicas are not reported
   }
 
   /// Empty if the previous count must be kept.

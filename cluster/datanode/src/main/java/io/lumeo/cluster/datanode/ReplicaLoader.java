@@ -54,7 +54,8 @@ final class ReplicaLoader {
         table.put(replica, found.disk(), found.header());
       }
     }
-    return FutureCombinators.mapConcurrently(outdated, ReplicaLoader::delete).thenApply(_ -> Ack.OK);
+    return FutureCombinators.mapConcurrently(outdated, ReplicaLoader::delete)
+        .thenApply(_ -> Ack.OK);
   }
 
   private static CompletableFuture<Ack> delete(StoredReplica copy) {

@@ -105,7 +105,10 @@ final class ReplicaReadHandler {
 
   /// Checks before and after `read` that the replica matches the request.
   private <T> CompletableFuture<T> readValidated(
-      long pid, long generation, long sequence, FutureCombinators.AsyncFunction<LocalReplica, T> read)
+      long pid,
+      long generation,
+      long sequence,
+      FutureCombinators.AsyncFunction<LocalReplica, T> read)
       throws ClusterException {
     if (sequence == DatanodeRequest.CLOSED) {
       return readClosed(pid, generation, read);

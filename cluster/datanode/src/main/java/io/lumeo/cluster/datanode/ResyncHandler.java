@@ -78,7 +78,9 @@ final class ResyncHandler {
     if (command.mode() != ResyncMode.RECONCILE) {
       header = header.withState(ReplicaState.SYNCING);
     }
-    return header.equals(replica.header()) ? FutureCombinators.done() : table.storeHeader(replica, header);
+    return header.equals(replica.header())
+        ? FutureCombinators.done()
+        : table.storeHeader(replica, header);
   }
 
   /// A parent only saves copying, so it is optional and may have any generation.

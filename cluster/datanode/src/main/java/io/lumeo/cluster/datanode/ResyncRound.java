@@ -95,7 +95,8 @@ final class ResyncRound {
     }
     context
         .loop()
-        .onComplete(FutureCombinators.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
+        .onComplete(
+            FutureCombinators.then(fetchChangedBlocks(), this::copy), _ -> end(null), this::end);
   }
 
   /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
@@ -384,7 +385,9 @@ final class ResyncRound {
     return replica
         .flush()
         .thenCompose(_ ->
-            after.equals(before) ? FutureCombinators.done() : context.table().storeHeader(replica, after))
+            after.equals(before)
+                ? FutureCombinators.done()
+                : context.table().storeHeader(replica, after))
         .thenApply(done -> {
           if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
             LOG.log(Level.INFO, "extent " + replica.pid + " was repaired from another replica");

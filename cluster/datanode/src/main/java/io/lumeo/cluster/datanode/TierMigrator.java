@@ -87,8 +87,8 @@ final class TierMigrator {
   private void move(LocalReplica replica) {
     moving = true;
     var moved =
-        replica.queue.submit(
-            () -> target(replica).map(to -> mover.move(replica, to)).orElseGet(FutureCombinators::done));
+        replica.queue.submit(() ->
+            target(replica).map(to -> mover.move(replica, to)).orElseGet(FutureCombinators::done));
     loop.onComplete(
         moved,
         _ -> {

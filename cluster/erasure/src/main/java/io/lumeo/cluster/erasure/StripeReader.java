@@ -64,7 +64,9 @@ public final class StripeReader {
               block / stripe.data() * blockBytes + within,
               (int) target.byteSize());
       parts.add(
-          new ErasureFragmentReader(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
+          new ErasureFragmentReader(this, stripe, range)
+              .readOrDecode()
+              .thenAccept(target::copyFrom));
       done += range.lengthBytes();
     }
     return all(parts).thenApply(_ -> result);

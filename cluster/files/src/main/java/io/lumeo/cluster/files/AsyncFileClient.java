@@ -2,12 +2,12 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.RpcTransport;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -104,7 +104,8 @@ public final class AsyncFileClient {
 
   /// Releases the open segments once their spans are committed. Later writes allocate others.
   public CompletableFuture<Ack> release() {
-    return FileClientContext.all(writers.values().stream().map(FileSegmentWriter::release).toList());
+    return FileClientContext.all(
+        writers.values().stream().map(FileSegmentWriter::release).toList());
   }
 
   public void stop() {

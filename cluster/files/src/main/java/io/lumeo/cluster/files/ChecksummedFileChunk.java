@@ -1,7 +1,7 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
 import java.lang.foreign.MemorySegment;
@@ -42,7 +42,8 @@ record ChecksummedFileChunk(
       int skipped = chunks.size() * chunkBytes;
       int length = Math.min(chunkBytes, span.lengthBytes() - skipped);
       chunks.add(
-          new ChecksummedFileChunk(position + skipped, segment, span.offset() + skipped, length, checksum));
+          new ChecksummedFileChunk(
+              position + skipped, segment, span.offset() + skipped, length, checksum));
     }
     return chunks;
   }

@@ -3,9 +3,9 @@ package io.lumeo.cluster.files;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
+import io.lumeo.cluster.files.FileSpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
 import io.lumeo.cluster.files.RecoveredFile.State;
-import io.lumeo.cluster.files.FileSpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -206,8 +206,8 @@ public final class ClusterFileRecovery {
   /// replaces.
   ///
   /// @param pathVersions all of its path, the latest first
-  private RecoveredFile recover(Version version, List<Version> pathVersions, OrphanFileDataReader spans)
-      throws IOException {
+  private RecoveredFile recover(
+      Version version, List<Version> pathVersions, OrphanFileDataReader spans) throws IOException {
     var path = version.name().path();
     var existing = files.head(path);
     if (existing.isPresent()
@@ -298,7 +298,8 @@ public final class ClusterFileRecovery {
 
   private boolean isReadable(FileVersion file) throws IOException {
     return !isMissing(file)
-        && admin.call(new ClusterFileRequest.GetHealth(file.id())).state() != ClusterFileHealth.State.UNAVAILABLE;
+        && admin.call(new ClusterFileRequest.GetHealth(file.id())).state()
+            != ClusterFileHealth.State.UNAVAILABLE;
   }
 
   private boolean isMissing(FileVersion file) {

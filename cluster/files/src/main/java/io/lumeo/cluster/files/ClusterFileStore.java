@@ -10,15 +10,15 @@ import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.cluster.protocol.files.FileListingPage;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
-import io.lumeo.cluster.protocol.files.FileListingQuery;
-import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileSpan;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.io.Closeable;
@@ -155,8 +155,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   /// @param failures the error for each segment that could not be rewritten or reread
   public record RepairResult(List<DamagedFileRange> repaired, SortedMap<Long, String> failures) {}
 
-  /// Repairs the [silent][DamagedFileRange#silent] defects found by [#verify]; the masters repair the
-  /// others. A failed segment does not stop the rest.
+  /// Repairs the [silent][DamagedFileRange#silent] defects found by [#verify]; the masters repair
+  /// the others. A failed segment does not stop the rest.
   ///
   /// @param progress receives the rewritten and total numbers of segments
   /// @throws IOException if the thread is interrupted
@@ -275,7 +275,9 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     var parts = new ArrayList<MultipartUpload.Part>();
     while (true) {
       var page =
-          call(new ClusterFileRequest.GetUpload(upload, parts.isEmpty() ? 0 : parts.getLast().number()));
+          call(
+              new ClusterFileRequest.GetUpload(
+                  upload, parts.isEmpty() ? 0 : parts.getLast().number()));
       if (page.upload() == null) {
         throw MultipartUpload.notFound(upload);
       }
@@ -408,7 +410,9 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       long position = done;
       int length = (int) Math.min(windowBytes(), end - done);
       bridge.call(() -> reader.check(position, length)).stream()
-          .sorted(Comparator.comparingLong(DamagedFileRange::position).thenComparing(DamagedFileRange::node))
+          .sorted(
+              Comparator.comparingLong(DamagedFileRange::position)
+                  .thenComparing(DamagedFileRange::node))
           .forEach(defect -> defect.addTo(defects));
       done += length;
       progress.accept(done);
@@ -424,7 +428,8 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return bridge.call(() -> client.read(chunk));
   }
 
-  private record UploadResult(ClusterFileRequest.ChangeReply changed, long sizeBytes, String etag) {}
+  private record UploadResult(
+      ClusterFileRequest.ChangeReply changed, long sizeBytes, String etag) {}
 
   /// Pipelines reading, writing and flushing of spans. Reads one byte ahead, so that the last span
   /// is never empty and its header can hold the file name.

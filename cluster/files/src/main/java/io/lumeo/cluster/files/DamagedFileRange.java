@@ -17,7 +17,8 @@ public record DamagedFileRange(
     boolean damaged,
     boolean silent,
     String problem) {
-  static DamagedFileRange of(ChecksummedFileChunk chunk, String node, boolean damaged, String problem) {
+  static DamagedFileRange of(
+      ChecksummedFileChunk chunk, String node, boolean damaged, String problem) {
     return new DamagedFileRange(
         chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, damaged, false, problem);
   }
@@ -38,7 +39,8 @@ public record DamagedFileRange(
         long both = other.lengthBytes + lengthBytes;
         defects.set(
             index,
-            new DamagedFileRange(other.position, both, segment, node, damaged, silent, other.problem));
+            new DamagedFileRange(
+                other.position, both, segment, node, damaged, silent, other.problem));
         return;
       }
     }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.lumeo.cluster.erasure.StripeReader;
 import io.lumeo.cluster.erasure.StripeParityCheck;
+import io.lumeo.cluster.erasure.StripeReader;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Stripe;
@@ -87,7 +87,8 @@ final class ErasureCodedSegmentReader {
     return FileClientContext.andFinally(running, () -> checking.remove(row, running));
   }
 
-  private static List<DamagedFileRange> defects(ChecksummedFileChunk chunk, Stripe stripe, StripeParityCheck found) {
+  private static List<DamagedFileRange> defects(
+      ChecksummedFileChunk chunk, Stripe stripe, StripeParityCheck found) {
     var defects = new ArrayList<DamagedFileRange>();
     for (var unread : found.readFailures()) {
       boolean damaged = unread.failure().code() == Code.DAMAGED;

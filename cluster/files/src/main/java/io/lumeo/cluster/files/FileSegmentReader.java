@@ -77,7 +77,10 @@ final class FileSegmentReader {
   }
 
   private CompletableFuture<MemorySegment> read(
-      ChecksummedFileChunk chunk, List<ReplicaLocation> rest, List<DamagedFileRange> defects, boolean gone) {
+      ChecksummedFileChunk chunk,
+      List<ReplicaLocation> rest,
+      List<DamagedFileRange> defects,
+      boolean gone) {
     if (rest.isEmpty()) {
       return failedFuture(unreadable(chunk, defects, gone));
     }
@@ -93,7 +96,8 @@ final class FileSegmentReader {
         });
   }
 
-  private CompletableFuture<MemorySegment> read(ChecksummedFileChunk chunk, ReplicaLocation replica) {
+  private CompletableFuture<MemorySegment> read(
+      ChecksummedFileChunk chunk, ReplicaLocation replica) {
     var slot = chunk.segment().slot();
     var request =
         new DatanodeRequest.Read(

@@ -177,7 +177,8 @@ final class FileSegmentWriter {
     /// The spans of large files begin at a block, so that datanodes write whole ones.
     private int offsetIn(OpenSegment open) {
       if (header != null) {
-        return (int) Math.ceilDiv(open.endBytes, FileSpanHeader.ALIGNMENT) * FileSpanHeader.ALIGNMENT
+        return (int) Math.ceilDiv(open.endBytes, FileSpanHeader.ALIGNMENT)
+                * FileSpanHeader.ALIGNMENT
             + headerBytes;
       }
       long unit =

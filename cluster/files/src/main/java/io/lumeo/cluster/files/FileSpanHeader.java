@@ -38,7 +38,10 @@ record FileSpanHeader(Instant at, UploadedFileOrPart name, String etag, List<Fil
   /// data as a header.
   static FileSpanHeader unnamed(int lengthBytes, List<Integer> checksums) {
     return new FileSpanHeader(
-        Instant.EPOCH, UploadedFileOrPart.NONE, "", List.of(new FileSpan(0, 0, lengthBytes, checksums)));
+        Instant.EPOCH,
+        UploadedFileOrPart.NONE,
+        "",
+        List.of(new FileSpan(0, 0, lengthBytes, checksums)));
   }
 
   /// Whether segments of this geometry have span headers.

@@ -56,7 +56,8 @@ final class FileSpanHeaderScanner {
   void scan(OrphanSegment orphan) throws IOException {
     var window = new ScanBuffer(orphan);
     int offset =
-        Math.ceilDiv(orphan.segment().endBytes(), FileSpanHeader.ALIGNMENT) * FileSpanHeader.ALIGNMENT;
+        Math.ceilDiv(orphan.segment().endBytes(), FileSpanHeader.ALIGNMENT)
+            * FileSpanHeader.ALIGNMENT;
     while (offset <= orphan.sizeBytes() - FileSpanHeader.HEAD_BYTES) {
       var head = window.at(offset, FileSpanHeader.HEAD_BYTES);
       int next =
@@ -123,7 +124,8 @@ final class FileSpanHeaderScanner {
         next.put(bytes.position(Math.min(offset - start, bytes.limit())));
         while (next.hasRemaining()) {
           int length = Math.min(chunkBytes, next.remaining());
-          var chunk = ChecksummedFileChunk.unverified(orphan.segment(), offset + next.position(), length);
+          var chunk =
+              ChecksummedFileChunk.unverified(orphan.segment(), offset + next.position(), length);
           next.put(reader.read(chunk).asByteBuffer());
         }
         bytes = next;

@@ -77,7 +77,9 @@ public final class FileVersionReader {
       long position, long end, Function<ChecksummedFileChunk, CompletableFuture<?>> work) {
     var begun = new ArrayList<CompletableFuture<?>>();
     long at = position;
-    for (ChecksummedFileChunk chunk; at < end && (chunk = cachedChunkAt(at)) != null; at = chunk.end()) {
+    for (ChecksummedFileChunk chunk;
+        at < end && (chunk = cachedChunkAt(at)) != null;
+        at = chunk.end()) {
       begun.add(work.apply(chunk));
     }
     long rest = at;
@@ -126,7 +128,8 @@ public final class FileVersionReader {
         .callMaster(new ClusterFileRequest.LocateSpans(version, position))
         .thenCompose(page -> {
           cachedChunks.clear();
-          ChecksummedFileChunk.of(page, context.geometry()).forEach(it -> cachedChunks.put(it.position(), it));
+          ChecksummedFileChunk.of(page, context.geometry())
+              .forEach(it -> cachedChunks.put(it.position(), it));
           var chunk = cachedChunkAt(position);
           return chunk != null
               ? completedFuture(chunk)

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
 import io.lumeo.cluster.files.FileSpanHeaderScanner.LocatedHeader;
 import io.lumeo.cluster.files.FileSpanHeaderScanner.SpanLocation;
+import io.lumeo.cluster.files.OrphanSegmentFinder.OrphanSegment;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicaLabel;
@@ -34,7 +34,10 @@ final class OrphanFileDataReader {
   private final Set<String> used = new TreeSet<>();
 
   OrphanFileDataReader(
-      ClusterAdminClient admin, ClusterFileStore files, List<OrphanSegment> all, FileSpanHeaderScanner scan) {
+      ClusterAdminClient admin,
+      ClusterFileStore files,
+      List<OrphanSegment> all,
+      FileSpanHeaderScanner scan) {
     this.admin = admin;
     this.files = files;
     this.scan = scan;
@@ -97,7 +100,8 @@ final class OrphanFileDataReader {
       var bytes = new byte[span.lengthBytes()];
       var relocated = new FileSpan(0, place.offset(), span.lengthBytes(), span.checksums());
       try {
-        for (var chunk : ChecksummedFileChunk.of(place.orphan().segment(), relocated, 0, files.geometry())) {
+        for (var chunk :
+            ChecksummedFileChunk.of(place.orphan().segment(), relocated, 0, files.geometry())) {
           MemorySegment.ofArray(bytes).asSlice(chunk.position()).copyFrom(files.read(chunk));
         }
       } catch (ClusterException e) {

@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaLocation;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -58,7 +58,8 @@ final class OrphanSegmentFinder {
   }
 
   /// Reports unreadable candidates in `problems`.
-  static List<OrphanSegment> find(ClusterAdminClient admin, MasterRestoreReport report, List<String> problems)
+  static List<OrphanSegment> find(
+      ClusterAdminClient admin, MasterRestoreReport report, List<String> problems)
       throws IOException {
     return new OrphanSegmentFinder(admin).of(report, problems);
   }
@@ -76,7 +77,8 @@ final class OrphanSegmentFinder {
     }
   }
 
-  private List<OrphanSegment> of(MasterRestoreReport report, List<String> problems) throws IOException {
+  private List<OrphanSegment> of(MasterRestoreReport report, List<String> problems)
+      throws IOException {
     var all = new ArrayList<OrphanSegment>();
     for (var name : report.heldSegments()) {
       var segment = findKnown(admin, FileSegment.id(name));

@@ -87,12 +87,14 @@ public final class PendingUpload {
     var changed =
         bytes.byteSize() == 0
             ? lastCommitted.thenCompose(_ ->
-                context.change(change.apply(new ClusterFileChange.UploadContent(id, spans, null, etag))))
+                context.change(
+                    change.apply(new ClusterFileChange.UploadContent(id, spans, null, etag))))
             : store(
                 bytes,
                 redundancy,
                 checksums -> named ? header(name, etag, (int) bytes.byteSize(), checksums) : null,
-                written -> change.apply(new ClusterFileChange.UploadContent(id, spans, written, etag)));
+                written ->
+                    change.apply(new ClusterFileChange.UploadContent(id, spans, written, etag)));
     return FileClientContext.andFinally(changed, () -> ended = true);
   }
 

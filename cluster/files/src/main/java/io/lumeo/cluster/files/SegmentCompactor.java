@@ -122,10 +122,12 @@ final class SegmentCompactor {
   }
 
   /// A span keeps its named header, unless that would immediately make the next segment sparse.
-  private CompletableFuture<Optional<FileSpanHeader>> readHeader(FileSpan span, FileSegment segment) {
+  private CompletableFuture<Optional<FileSpanHeader>> readHeader(
+      FileSpan span, FileSegment segment) {
     var geometry = context.geometry();
     int end = span.offset();
-    if (!FileSpanHeader.isEnabled(geometry) || end < FileSpanHeader.HEAD_BYTES + FileSpanHeader.TAIL_BYTES) {
+    if (!FileSpanHeader.isEnabled(geometry)
+        || end < FileSpanHeader.HEAD_BYTES + FileSpanHeader.TAIL_BYTES) {
       return completedFuture(Optional.empty());
     }
     int maxBytes =
@@ -133,7 +135,9 @@ final class SegmentCompactor {
             FileSpan.headerBytes(geometry) + span.lengthBytes() / 2, FileSpan.chunkBytes(geometry));
     long key = ReplicaLabel.key(FileSegment.volume(segment.id()));
     return reader
-        .read(ChecksummedFileChunk.unverified(segment, end - FileSpanHeader.TAIL_BYTES, Integer.BYTES))
+        .read(
+            ChecksummedFileChunk.unverified(
+                segment, end - FileSpanHeader.TAIL_BYTES, Integer.BYTES))
         .thenCompose(tail -> {
           int length = tail.asByteBuffer().getInt();
           return length < FileSpanHeader.HEAD_BYTES || length > Math.min(end, maxBytes)
@@ -144,7 +148,8 @@ final class SegmentCompactor {
                       FileSpanHeader.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
                           .filter(header -> !header.name().equals(UploadedFileOrPart.NONE))
                           .map(it ->
-                              new FileSpanHeader(it.at(), it.name().asMoved(), it.etag(), it.spans())));
+                              new FileSpanHeader(
+                                  it.at(), it.name().asMoved(), it.etag(), it.spans())));
         });
   }
 

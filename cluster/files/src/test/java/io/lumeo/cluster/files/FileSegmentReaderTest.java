@@ -43,7 +43,8 @@ class FileSegmentReaderTest {
   private final FileSegment segment =
       new FileSegment(
           1, 2, new RedundancyPolicy(2, null), new ExtentMapEntry(0, 1, 1, false, REPLICAS), null);
-  private final ChecksummedFileChunk chunk = new ChecksummedFileChunk(0, segment, 0, 2, FileSpanChecksums.ofChunk(GOOD));
+  private final ChecksummedFileChunk chunk =
+      new ChecksummedFileChunk(0, segment, 0, 2, FileSpanChecksums.ofChunk(GOOD));
 
   @Test
   void aChecksumMismatchFallsBackToTheNextReplica() {

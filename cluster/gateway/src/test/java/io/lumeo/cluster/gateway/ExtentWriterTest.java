@@ -105,6 +105,7 @@ class ExtentWriterTest {
   }
 
   private static ExtentMapEntry slot(long generation, int replicas) {
-    return new ExtentMapEntry(0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
+    return new ExtentMapEntry(
+        0, 1, generation, false, GatewayFixture.REPLICAS.subList(0, replicas));
   }
 }

@@ -12,15 +12,15 @@ import io.lumeo.cluster.master.leader.MovingAverage;
 import io.lumeo.cluster.master.leader.SafeModeLeaderRole;
 import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.restore.RestoreLeaderRole;
-import io.lumeo.cluster.metadata.RollbackMarkerStore;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.RollbackMarkerStore;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -40,8 +40,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster master. As the leader, it handles requests through a
-/// [io.lumeo.cluster.master.leader.ClusterActiveLeader]. As a follower, it redirects clients to the leader
-/// and serves only queries that accept stale metadata.
+/// [io.lumeo.cluster.master.leader.ClusterActiveLeader]. As a follower, it redirects clients to the
+/// leader and serves only queries that accept stale metadata.
 ///
 /// Confined to its event loop unless noted otherwise.
 public final class Master implements RpcHandler {
@@ -189,11 +189,13 @@ public final class Master implements RpcHandler {
           completedFuture(new ClusterStatusBuilder(settings, state, log.status()).buildStale());
       case ClusterFileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
         var page = state.files().list(list.query());
-        yield completedFuture(new FileListingPage(page.files(), page.directories(), page.next(), true));
+        yield completedFuture(
+            new FileListingPage(page.files(), page.directories(), page.next(), true));
       }
       case ClusterFileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
           completedFuture(
-              new ClusterFileRequest.VersionReply(state.files().version(get.id()).orElse(null), true));
+              new ClusterFileRequest.VersionReply(
+                  state.files().version(get.id()).orElse(null), true));
       default -> failedFuture(failure);
     };
   }
@@ -238,7 +240,8 @@ public final class Master implements RpcHandler {
           leaderEpoch -> {
             if (term == leading && leader == null) {
               var newTerm =
-                  new LeaderTermContext(loop, network, log, machine.state(), settings, (Long) leaderEpoch);
+                  new LeaderTermContext(
+                      loop, network, log, machine.state(), settings, (Long) leaderEpoch);
 
               leader =
                   isRestoring()

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.metadata.MasterRestoreReconciler;
+import io.lumeo.cluster.metadata.ReplicaReportSet;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
@@ -32,7 +32,8 @@ public final class MasterMetadataBackup {
   ///   if the cluster has a new CA, to which old revocations do not apply
   /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
   ///   format or geometry
-  public MasterMetadataBackup(ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
+  public MasterMetadataBackup(
+      ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
       throws IOException {
     this.revoked = revoked;
     this.geometry = geometry;

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -37,7 +37,8 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return state;
   }
 
-  /// Returns the new leader epoch for an empty entry, and an [ClusterMetadataCommandResult] for any other.
+  /// Returns the new leader epoch for an empty entry, and an [ClusterMetadataCommandResult] for any
+  /// other.
   @Override
   public Object apply(byte[] entry) {
     if (entry.length == Long.BYTES) {

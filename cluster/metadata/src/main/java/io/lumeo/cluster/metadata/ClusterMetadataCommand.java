@@ -38,7 +38,8 @@ public sealed interface ClusterMetadataCommand {
   ///
   /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
   ///   result
-  record ChangeFiles(long id, ClusterFileChange change, Instant at) implements ClusterMetadataCommand {}
+  record ChangeFiles(long id, ClusterFileChange change, Instant at)
+      implements ClusterMetadataCommand {}
 
   // Nodes
 
@@ -161,7 +162,8 @@ public sealed interface ClusterMetadataCommand {
   /// Rejected with `BUSY` while the volume is leased.
   ///
   /// @param discard whether to replace the extents with ones that read as zeroes
-  record Salvage(String volume, List<Long> pids, boolean discard) implements ClusterMetadataCommand {}
+  record Salvage(String volume, List<Long> pids, boolean discard)
+      implements ClusterMetadataCommand {}
 
   // Repair
 
@@ -171,7 +173,8 @@ public sealed interface ClusterMetadataCommand {
 
   /// Marks a located replica as current. Rejected unless the extent is closed, has no pending
   /// generation, and is still at `version`.
-  record MarkReplicaCurrent(long pid, long version, String node) implements ClusterMetadataCommand {}
+  record MarkReplicaCurrent(long pid, long version, String node)
+      implements ClusterMetadataCommand {}
 
   /// Removes a replica. Rejected if the extent is not at `version`. A current replica also cannot
   /// be removed if it is the last one, or if the extent is not closed or has a pending generation.

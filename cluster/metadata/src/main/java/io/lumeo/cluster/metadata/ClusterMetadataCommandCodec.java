@@ -118,7 +118,8 @@ public final class ClusterMetadataCommandCodec {
       case ClusterMetadataCommand.FinishErasureCoding c ->
           out.number(67).text(c.volume()).number(c.version());
       case ClusterMetadataCommand.AbortErasureCoding c -> out.number(68).text(c.volume());
-      case ClusterMetadataCommand.Batch c -> out.number(21).list(c.commands(), each -> write(out, each));
+      case ClusterMetadataCommand.Batch c ->
+          out.number(21).list(c.commands(), each -> write(out, each));
       case ClusterMetadataCommand.MarkLost c -> out.number(23).number(c.pid()).number(c.version());
       case ClusterMetadataCommand.Salvage c ->
           out.number(24).text(c.volume()).numbers(c.pids()).flag(c.discard());
@@ -130,7 +131,8 @@ public final class ClusterMetadataCommandCodec {
     int kind = in.integer();
     return switch (kind) {
       case 1 ->
-          new ClusterMetadataCommand.ChangeVolumes(in.text(), ProtocolRecordCodec.readChange(in), in.instant());
+          new ClusterMetadataCommand.ChangeVolumes(
+              in.text(), ProtocolRecordCodec.readChange(in), in.instant());
       case 2 -> new ClusterMetadataCommand.ScanSpace();
       case 70, 71, 72, 73, 74, 75 -> BackupLogEntryCodec.read(kind, in);
       case 3 -> new ClusterMetadataCommand.SetProfile(in.constant(SpaceAccountingProfile.values()));
@@ -162,7 +164,8 @@ public final class ClusterMetadataCommandCodec {
           new ClusterMetadataCommand.CommitOpen(
               in.text(), in.number(), in.integer(), in.number(), in.number(), in.texts());
       case 15 ->
-          new ClusterMetadataCommand.CloseExtents(in.text(), in.number(), in.numbers(), in.numbers());
+          new ClusterMetadataCommand.CloseExtents(
+              in.text(), in.number(), in.numbers(), in.numbers());
       case 16 -> new ClusterMetadataCommand.BeginRecovery(in.numbers());
       case 17 ->
           new ClusterMetadataCommand.CommitRecovery(
@@ -170,7 +173,8 @@ public final class ClusterMetadataCommandCodec {
               in.list(() -> new ClusterMetadataCommand.RecoveredExtent(in.number(), in.texts())));
       case 18 -> new ClusterMetadataCommand.AddReplica(in.number(), in.text());
       case 19 -> new ClusterMetadataCommand.MarkReplicaCurrent(in.number(), in.number(), in.text());
-      case 20 -> new ClusterMetadataCommand.DropReplica(in.number(), in.number(), in.text(), in.flag());
+      case 20 ->
+          new ClusterMetadataCommand.DropReplica(in.number(), in.number(), in.text(), in.flag());
       case 66 ->
           new ClusterMetadataCommand.BeginErasureCoding(
               in.text(), in.integer(), in.integer(), in.integer());
@@ -179,7 +183,8 @@ public final class ClusterMetadataCommandCodec {
       case 21 -> new ClusterMetadataCommand.Batch(in.list(() -> read(in)));
       case 22 -> new ClusterMetadataCommand.AbortOpen(in.number(), in.number());
       case 40 ->
-          new ClusterMetadataCommand.ChangeFiles(in.number(), in.json(ClusterFileChange.class), in.instant());
+          new ClusterMetadataCommand.ChangeFiles(
+              in.number(), in.json(ClusterFileChange.class), in.instant());
       case 23 -> new ClusterMetadataCommand.MarkLost(in.number(), in.number());
       case 24 -> new ClusterMetadataCommand.Salvage(in.text(), in.numbers(), in.flag());
       default -> throw new IllegalArgumentException("unknown command type " + kind);

@@ -18,12 +18,14 @@ public sealed interface ClusterMetadataCommandResult {
   }
 
   /// The command was rejected without effect.
-  record Rejected(ClusterException.Code code, String message) implements ClusterMetadataCommandResult {
+  record Rejected(ClusterException.Code code, String message)
+      implements ClusterMetadataCommandResult {
     public ClusterException toException() {
       return new ClusterException(code, message);
     }
   }
 
   /// The results of a [ClusterMetadataCommand.Batch], in order.
-  record Batch(List<ClusterMetadataCommandResult> outcomes) implements ClusterMetadataCommandResult {}
+  record Batch(List<ClusterMetadataCommandResult> outcomes)
+      implements ClusterMetadataCommandResult {}
 }

@@ -6,18 +6,18 @@ import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
 import io.lumeo.cluster.metadata.restore.BackupCommandHandler;
 import io.lumeo.cluster.metadata.restore.LostExtentHandler;
 import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
-import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
 import io.lumeo.cluster.metadata.rules.ClusterMetadataCommandDispatcher;
+import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
-import io.lumeo.cluster.metadata.space.SpaceImpactEstimator;
 import io.lumeo.cluster.metadata.space.ClusterSpaceScanner;
+import io.lumeo.cluster.metadata.space.SpaceImpactEstimator;
 import io.lumeo.cluster.metadata.stripes.StripeTableEntry;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
-import io.lumeo.cluster.metadata.tables.DatanodeRow;
-import io.lumeo.cluster.metadata.tables.ExtentIdSet;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
+import io.lumeo.cluster.metadata.tables.DatanodeRow;
+import io.lumeo.cluster.metadata.tables.ExtentIdSet;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -271,7 +271,8 @@ public final class ClusterState {
   }
 
   /// Returns a volume's unreadable extents in slot order; see [#unreadableVolumes].
-  public List<ClusterAdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> missingPids) {
+  public List<ClusterAdminRequest.ExtentInfo> unreadableExtents(
+      String uuid, Set<Long> missingPids) {
     var row = tables.volumes.get(uuid);
     return row == null
         ? List.of()
@@ -398,7 +399,8 @@ public final class ClusterState {
     return new ClusterSpaceScanner(tables).isDue();
   }
 
-  /// Whether the last [ClusterMetadataCommand.ScanSpace] reached its work limit and must be continued.
+  /// Whether the last [ClusterMetadataCommand.ScanSpace] reached its work limit and must be
+  /// continued.
   public boolean isScanUnfinished() {
     return tables.scanUnfinished;
   }
@@ -451,7 +453,8 @@ public final class ClusterState {
         .toList();
   }
 
-  /// Returns the id of the backup that holds extents through [ClusterMetadataCommand.FreezeExtents].
+  /// Returns the id of the backup that holds extents through
+  /// [ClusterMetadataCommand.FreezeExtents].
   public Optional<String> dataBackup() {
     return Optional.ofNullable(tables.backups.activeBackup);
   }

@@ -9,9 +9,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 
-/// Removes the [disk counters][DatanodePropertyKeys#counters] from a backup. A [MasterRestoreReconciler]
-/// accepts the datanodes as they are, so restored masters must not reject them because of a higher
-/// saved count.
+/// Removes the [disk counters][DatanodePropertyKeys#counters] from a backup. A
+/// [MasterRestoreReconciler] accepts the datanodes as they are, so restored masters must not reject
+/// them because of a higher saved count.
 public final class DiskRollbackCounterRemover {
   private DiskRollbackCounterRemover() {}
 
@@ -22,7 +22,8 @@ public final class DiskRollbackCounterRemover {
   public static byte[] removeFrom(ExtentGeometry geometry, byte[] backup) throws IOException {
     var tables = MasterStateSnapshotCodec.read(geometry, new ByteArrayInputStream(backup));
     var prefix = DatanodePropertyKeys.COUNTERS_PREFIX;
-    var counters = tables.files.properties.subMap(prefix, ClusterFilePaths.prefixUpperBound(prefix));
+    var counters =
+        tables.files.properties.subMap(prefix, ClusterFilePaths.prefixUpperBound(prefix));
     List.copyOf(counters.keySet()).forEach(key -> tables.files.setProperty(key, null));
     var image = new ByteArrayOutputStream();
     MasterStateSnapshotCodec.write(tables, image);

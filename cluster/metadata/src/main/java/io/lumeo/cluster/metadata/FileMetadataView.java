@@ -2,23 +2,23 @@ package io.lumeo.cluster.metadata;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.files.ClusterFilePaths;
+import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.files.FileQueryExecutor;
 import io.lumeo.cluster.metadata.files.FileSegmentRow;
 import io.lumeo.cluster.metadata.files.FileSpanRow;
 import io.lumeo.cluster.metadata.files.FileVersionRetention;
 import io.lumeo.cluster.metadata.files.MultipartUploadRow;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
-import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
@@ -52,7 +52,8 @@ public final class FileMetadataView {
       boolean full,
       Instant writtenAt) {}
 
-  /// The page that one [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] would process.
+  /// The page that one [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] would
+  /// process.
   ///
   /// @param due whether it would purge anything
   /// @param last the path after which the next page begins
@@ -149,7 +150,8 @@ public final class FileMetadataView {
       return new ClusterFileRequest.UploadPartPage(null, List.of());
     }
     var parts = row.parts.tailMap(afterPart, false).values().stream().limit(PAGE_ROWS);
-    return new ClusterFileRequest.UploadPartPage(row.upload, parts.map(MultipartUploadRow.PartRow::part).toList());
+    return new ClusterFileRequest.UploadPartPage(
+        row.upload, parts.map(MultipartUploadRow.PartRow::part).toList());
   }
 
   public List<MultipartUpload> uploads(ClusterFileRequest.ListUploads page) {

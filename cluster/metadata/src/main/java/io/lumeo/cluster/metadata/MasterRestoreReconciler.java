@@ -13,10 +13,10 @@ import io.lumeo.cluster.metadata.rules.LeaseCommandHandler;
 import io.lumeo.cluster.metadata.rules.MembershipCommandHandler;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -115,7 +115,8 @@ public final class MasterRestoreReconciler {
   private void endLeasesAndTokens() throws ClusterException {
     for (var holder : List.copyOf(tables.leases.values())) {
       new LeaseCommandHandler(tables)
-          .end(new ClusterMetadataCommand.EndLease(holder.lease().volume(), holder.lease().epoch()));
+          .end(
+              new ClusterMetadataCommand.EndLease(holder.lease().volume(), holder.lease().epoch()));
     }
     tables.volumes.values().forEach(row -> row.resumableEpoch = 0);
     tables.tokens.clear();
@@ -302,7 +303,8 @@ public final class MasterRestoreReconciler {
           }
         }
         if (extents.stream().noneMatch(extent -> missing.contains(extent.pid))) {
-          new MembershipCommandHandler(tables).remove(new ClusterMetadataCommand.RemoveNode(node.id()));
+          new MembershipCommandHandler(tables)
+              .remove(new ClusterMetadataCommand.RemoveNode(node.id()));
         }
       }
     }
@@ -336,7 +338,8 @@ public final class MasterRestoreReconciler {
       var row = requireNonNull(tables.volumes.get(segment.volume()));
       boolean wasOpen = segment.sealedAt == null && row.slots[0].phase.needsRecovery();
       if (wasOpen || (held.contains(segment) && !isLost(row))) {
-        tables.backups.changedVolumes.add(new MasterRestoreReport.ChangedVolume(segment.volume(), 1, 0));
+        tables.backups.changedVolumes.add(
+            new MasterRestoreReport.ChangedVolume(segment.volume(), 1, 0));
       }
     }
   }

@@ -41,7 +41,8 @@ public record RollbackMarkerStore(ClusterState state) {
   }
 
   private ClusterMetadataCommand set(String key, String value, Instant at) {
-    var change = new ClusterFileChange.SetProperty(key, state.files().property(key).orElse(null), value);
+    var change =
+        new ClusterFileChange.SetProperty(key, state.files().property(key).orElse(null), value);
     return new ClusterMetadataCommand.ChangeFiles(0, change, at);
   }
 

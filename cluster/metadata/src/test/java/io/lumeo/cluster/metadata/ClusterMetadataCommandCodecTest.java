@@ -37,12 +37,15 @@ class ClusterMetadataCommandCodecTest {
     var numbers = Collections.nCopies(most, large);
     for (var command :
         List.<ClusterMetadataCommand>of(
-            new ClusterMetadataCommand.ReportDatanode(status, large, Collections.nCopies(most, usage)),
+            new ClusterMetadataCommand.ReportDatanode(
+                status, large, Collections.nCopies(most, usage)),
             new ClusterMetadataCommand.CloseExtents("v", large, numbers, numbers),
             new ClusterMetadataCommand.CommitRecovery(
                 large,
-                Collections.nCopies(most, new ClusterMetadataCommand.RecoveredExtent(large, nodes))))) {
-      assertTrue(ClusterMetadataCommandCodec.encode(command).length < ReplicatedLog.MAX_COMMAND_BYTES);
+                Collections.nCopies(
+                    most, new ClusterMetadataCommand.RecoveredExtent(large, nodes))))) {
+      assertTrue(
+          ClusterMetadataCommandCodec.encode(command).length < ReplicatedLog.MAX_COMMAND_BYTES);
     }
   }
 }

@@ -42,7 +42,9 @@ class ClusterStateFuzzTest {
       var outcome = state.apply(command);
 
       assertEquals(
-          outcome, twin.apply(ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command))));
+          outcome,
+          twin.apply(
+              ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command))));
       assertArrayEquals(
           outcome instanceof ClusterMetadataCommandResult.Rejected ? before : image(twin),
           image(state),

@@ -56,7 +56,8 @@ class ClusterStateTest {
         ClusterMetadataCommandResult.Applied.class,
         make.apply(create("a", 4 * EXTENT, options(1, false))));
     assertInstanceOf(
-        ClusterMetadataCommandResult.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
+        ClusterMetadataCommandResult.Applied.class,
+        make.apply(ModelCluster.snapshot("a", "first")));
 
     for (var change :
         List.of(
@@ -70,7 +71,8 @@ class ClusterStateTest {
     }
 
     assertInstanceOf(
-        ClusterMetadataCommandResult.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
+        ClusterMetadataCommandResult.Applied.class,
+        make.apply(create("b", EXTENT, options(1, false))));
     assertEquals(List.of(), new ClusterMetadataInvariantChecker(tables).violations());
   }
 
@@ -86,7 +88,8 @@ class ClusterStateTest {
     cluster.assertRejected(Code.BUSY, successor);
     cluster.assertRejected(
         Code.LEASE_LOST,
-        new ClusterMetadataCommand.CommitOpen("#v", epoch, 0, 1, begun.commandIndex(), extent.current()));
+        new ClusterMetadataCommand.CommitOpen(
+            "#v", epoch, 0, 1, begun.commandIndex(), extent.current()));
 
     long overtaken =
         cluster.apply(new ClusterMetadataCommand.BeginRecovery(List.of(1L, 2L))).commandIndex();
@@ -94,7 +97,8 @@ class ClusterStateTest {
     assertEquals(List.of(1L), recovery.pids());
     var outcome = List.of(new ClusterMetadataCommand.RecoveredExtent(1, List.of("d2")));
     assertEquals(
-        List.of(), cluster.apply(new ClusterMetadataCommand.CommitRecovery(overtaken, outcome)).pids());
+        List.of(),
+        cluster.apply(new ClusterMetadataCommand.CommitRecovery(overtaken, outcome)).pids());
     cluster.apply(new ClusterMetadataCommand.CommitRecovery(recovery.commandIndex(), outcome));
 
     assertEquals(List.of("d2"), cluster.extent(1).current());
@@ -108,16 +112,19 @@ class ClusterStateTest {
     cluster.write("v", 0, 0);
     cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
     cluster.write("v", 0, 0);
-    var synced = new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1");
+    var synced =
+        new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1");
 
     long epoch = cluster.attach("v");
-    long generation = cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0)).commandIndex();
+    long generation =
+        cluster.apply(new ClusterMetadataCommand.BeginOpen("#v", epoch, 0)).commandIndex();
     cluster.assertRejected(
         Code.STALE,
         new ClusterMetadataCommand.CommitOpen("#v", epoch, 0, 1, generation, List.of("d1", "d2")));
     cluster.assertRejected(Code.STALE, synced);
     cluster.assertRejected(
-        Code.BUSY, new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
+        Code.BUSY,
+        new ClusterMetadataCommand.MarkReplicaCurrent(1, cluster.extent(1).version(), "d1"));
 
     cluster.apply(new ClusterMetadataCommand.EndLease("#v", epoch));
     cluster.copy(1, "d1");
@@ -128,10 +135,12 @@ class ClusterStateTest {
   void theLastCurrentReplicaIsNeverDropped() {
     cluster.write("v", 0, 0);
     cluster.apply(new ClusterMetadataCommand.RemoveNode("d1"));
-    cluster.apply(new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d2", true));
+    cluster.apply(
+        new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d2", true));
 
     cluster.assertRejected(
-        Code.REFUSED, new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d3", true));
+        Code.REFUSED,
+        new ClusterMetadataCommand.DropReplica(1, cluster.extent(1).version(), "d3", true));
     cluster.assertRejected(Code.REFUSED, new ClusterMetadataCommand.RemoveNode("d3"));
     cluster.change(new ClusterVolumeChange.Delete("#v"));
     cluster.apply(new ClusterMetadataCommand.RemoveNode("d3"));
@@ -215,11 +224,14 @@ class ClusterStateTest {
     var now = Instant.EPOCH;
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
     var token =
-        new ClusterMetadataCommand.AddToken("secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
+        new ClusterMetadataCommand.AddToken(
+            "secret", PeerIdentity.Role.DATANODE, now.plusSeconds(60));
     cluster.apply(token);
-    cluster.assertRejected(Code.DENIED, new ClusterMetadataCommand.RedeemToken("guess", node, "key", now));
     cluster.assertRejected(
-        Code.DENIED, new ClusterMetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
+        Code.DENIED, new ClusterMetadataCommand.RedeemToken("guess", node, "key", now));
+    cluster.assertRejected(
+        Code.DENIED,
+        new ClusterMetadataCommand.RedeemToken("secret", node, "key", now.plusSeconds(60)));
     cluster.assertRejected(
         Code.DENIED,
         new ClusterMetadataCommand.RedeemToken(
@@ -238,7 +250,8 @@ class ClusterStateTest {
     var node = new PeerIdentity(PeerIdentity.Role.DATANODE, "d9");
     for (var secret : List.of("spent", "next", "spare")) {
       cluster.apply(
-          new ClusterMetadataCommand.AddToken(secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
+          new ClusterMetadataCommand.AddToken(
+              secret, PeerIdentity.Role.DATANODE, now.plusSeconds(60)));
     }
     var first = new ClusterMetadataCommand.RedeemToken("spent", node, "key", now);
     cluster.apply(first);
@@ -250,7 +263,8 @@ class ClusterStateTest {
     assertEquals(1, state.checkToken(again));
 
     cluster.apply(new ClusterMetadataCommand.RevokePeer(PeerIdentity.FIRST_ADMIN));
-    cluster.assertRejected(Code.DENIED, new ClusterMetadataCommand.RedeemToken("spare", node, "key", now));
+    cluster.assertRejected(
+        Code.DENIED, new ClusterMetadataCommand.RedeemToken("spare", node, "key", now));
     var loaded = new ClusterState(state.geometry());
     loaded.load(new ByteArrayInputStream(image(state)));
     assertEquals(

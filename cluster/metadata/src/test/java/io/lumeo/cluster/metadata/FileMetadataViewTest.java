@@ -12,14 +12,14 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -72,7 +72,8 @@ class FileMetadataViewTest {
     long marker = apply(new ClusterFileChange.Delete("bucket/a", FilePrecondition.NONE));
     apply(new ClusterFileChange.EndVersioning("bucket"));
     assertEquals(
-        DirectoryStorageRule.FOREVER, DirectoryStorageRule.of("bucket/a", files().rules()).keepVersions());
+        DirectoryStorageRule.FOREVER,
+        DirectoryStorageRule.of("bucket/a", files().rules()).keepVersions());
 
     apply(new ClusterFileChange.Purge(version));
     apply(new ClusterFileChange.Purge(marker));
@@ -94,9 +95,11 @@ class FileMetadataViewTest {
 
     var refused = cluster.state.apply(command(putting("new", FilePrecondition.NONE)));
     assertEquals(
-        Code.NO_SPACE, assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, refused).code());
+        Code.NO_SPACE,
+        assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, refused).code());
 
-    applyUnchecked(command(new ClusterFileChange.SetProperty("filler/0", value, value.substring(1))));
+    applyUnchecked(
+        command(new ClusterFileChange.SetProperty("filler/0", value, value.substring(1))));
     applyUnchecked(command(new ClusterFileChange.Delete("old/0", FilePrecondition.NONE)));
     versions.forEach(version -> applyUnchecked(command(new ClusterFileChange.Purge(version))));
     applyUnchecked(command(putting("new", FilePrecondition.NONE)));
@@ -151,7 +154,8 @@ class FileMetadataViewTest {
       var path =
           random.ints(1 + random.nextInt(3), 0, 6).mapToObj(names::get).reduce("", String::concat);
       boolean deleted = random.nextInt(3) == 0;
-      var _ = deleted ? apply(new ClusterFileChange.Delete(path, FilePrecondition.NONE)) : put(path);
+      var _ =
+          deleted ? apply(new ClusterFileChange.Delete(path, FilePrecondition.NONE)) : put(path);
       versions.computeIfAbsent(path, _ -> new ArrayList<>()).add(deleted);
     }
     for (var scope : Scope.values()) {
@@ -219,7 +223,8 @@ class FileMetadataViewTest {
   void snapshotPreservesAllFileMetadata() throws IOException {
     long first = put("f");
     apply(
-        new ClusterFileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
+        new ClusterFileChange.Copy(
+            first, "copy", new TreeMap<>(Map.of("k", "v")), FilePrecondition.NONE));
     apply(new ClusterFileChange.Delete("f", FilePrecondition.NONE));
     apply(new ClusterFileChange.AppendSpan(7, 0, written(10)));
     long upload = apply(new ClusterFileChange.BeginUpload("u", NO_METADATA));
@@ -254,7 +259,8 @@ class FileMetadataViewTest {
       }
       var path = "photos/2026/camera-%03d/IMG_%07d.jpeg".formatted(number % 1000, number);
       var put = new ClusterFileChange.Put(path, content(4096), NO_METADATA, FilePrecondition.NONE);
-      assertInstanceOf(ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command(put)));
+      assertInstanceOf(
+          ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command(put)));
     }
     long bytes = MetadataScaleTest.liveBytes() - before;
     var totals = files().totals();
@@ -341,7 +347,9 @@ class FileMetadataViewTest {
       var span = new FileSpan(segment, end, spanBytes, Collections.nCopies(8, index));
       end += spanBytes;
       applyUnchecked(
-          command(new ClusterFileChange.AppendSpan(1, index, new ClusterFileChange.WrittenSpan(span, epoch))));
+          command(
+              new ClusterFileChange.AppendSpan(
+                  1, index, new ClusterFileChange.WrittenSpan(span, epoch))));
     }
     endLease();
     var content = new ClusterFileChange.UploadContent(1, spans, null, "");
@@ -364,7 +372,8 @@ class FileMetadataViewTest {
 
   private List<String> list(Scope scope, String prefix, String delimiter, int limit) {
     var rows = new ArrayList<String>();
-    for (var query = new FileListingQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
+    for (var query = new FileListingQuery(scope, prefix, delimiter, "", 0, limit);
+        query != null; ) {
       var page = files().list(query);
       var paths =
           Stream.concat(page.files().stream().map(FileVersion::path), page.directories().stream());
@@ -410,7 +419,8 @@ class FileMetadataViewTest {
   }
 
   private void newSegment() {
-    segment = applyUnchecked(command(new ClusterFileChange.CreateSegment(RedundancyPolicy.DEFAULT)));
+    segment =
+        applyUnchecked(command(new ClusterFileChange.CreateSegment(RedundancyPolicy.DEFAULT)));
     end = 0;
     attach();
   }
@@ -418,7 +428,8 @@ class FileMetadataViewTest {
   private void attach() {
     epoch =
         applyUnchecked(
-            new ClusterMetadataCommand.GrantLease(FileSegment.volume(segment), "g", "g:1", 1, ++changes));
+            new ClusterMetadataCommand.GrantLease(
+                FileSegment.volume(segment), "g", "g:1", 1, ++changes));
   }
 
   private void endLease() {
@@ -427,7 +438,8 @@ class FileMetadataViewTest {
 
   /// Applies a command without the invariant check, which scans the entire state.
   private long applyUnchecked(ClusterMetadataCommand command) {
-    return assertInstanceOf(ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command))
+    return assertInstanceOf(
+            ClusterMetadataCommandResult.Applied.class, cluster.state.apply(command))
         .commandIndex();
   }
 

@@ -12,11 +12,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -71,7 +71,8 @@ class MasterRestoreReconcilerTest {
     restored.assertRejected(
         Code.REFUSED, new ClusterMetadataCommand.RemoveNode(old.extent(pid).current().getFirst()));
     restored.assertRejected(
-        Code.NOT_FOUND, new ClusterMetadataCommand.AdoptOrphans("x", "#w", "w", null, Instant.EPOCH));
+        Code.NOT_FOUND,
+        new ClusterMetadataCommand.AdoptOrphans("x", "#w", "w", null, Instant.EPOCH));
     var adoption = new ClusterMetadataCommand.AdoptOrphans(id, "#w", "w", null, Instant.EPOCH);
     restored.apply(adoption);
     restored.apply(adoption);
@@ -122,7 +123,11 @@ class MasterRestoreReconcilerTest {
 
     assertEquals(
         Map.of("s3/key/A", "suspended a", "s3/key/B", "suspended b", "s3/bucket/c", "c"),
-        restored.state.files().properties(new ClusterFileRequest.ListProperties("s3/", "", 9)).values());
+        restored
+            .state
+            .files()
+            .properties(new ClusterFileRequest.ListProperties("s3/", "", 9))
+            .values());
   }
 
   @Test
@@ -183,7 +188,8 @@ class MasterRestoreReconcilerTest {
     }
     var text =
         Base64.getEncoder()
-            .encodeToString(MasterRestoreReconciler.reconcile(TINY, backup, reportSet, 0, Instant.EPOCH));
+            .encodeToString(
+                MasterRestoreReconciler.reconcile(TINY, backup, reportSet, 0, Instant.EPOCH));
     restored.apply(new ClusterMetadataCommand.LoadState(0, text.substring(0, 40), false));
     assertTrue(restored.state.isLoading());
     restored.apply(new ClusterMetadataCommand.LoadState(1, text.substring(40), true));
@@ -194,7 +200,8 @@ class MasterRestoreReconcilerTest {
     var state = new ClusterState(TINY);
     state.load(
         new ByteArrayInputStream(
-            MasterRestoreReconciler.reconcile(TINY, image(old.state), reportSet, 0, Instant.EPOCH)));
+            MasterRestoreReconciler.reconcile(
+                TINY, image(old.state), reportSet, 0, Instant.EPOCH)));
     return state;
   }
 

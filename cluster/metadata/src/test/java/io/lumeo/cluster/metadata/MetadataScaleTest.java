@@ -73,7 +73,8 @@ class MetadataScaleTest {
           cluster.command(
               create(
                   "v" + volume, SLOTS * ExtentGeometry.STANDARD.extentBytes(), options(3, true))));
-      long epoch = apply(new ClusterMetadataCommand.GrantLease(uuid, "g", "g:1", 1, 1)).commandIndex();
+      long epoch =
+          apply(new ClusterMetadataCommand.GrantLease(uuid, "g", "g:1", 1, 1)).commandIndex();
       for (int slot = 0; slot < SLOTS; slot++) {
         var begun = apply(new ClusterMetadataCommand.BeginOpen(uuid, epoch, slot));
         var located = cluster.extent(begun.pid()).located();

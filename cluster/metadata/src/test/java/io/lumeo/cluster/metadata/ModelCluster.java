@@ -88,8 +88,11 @@ public final class ModelCluster {
   }
 
   public ClusterMetadataCommandResult.Applied apply(ClusterMetadataCommand command) {
-    var outcome = state.apply(ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command)));
-    var applied = assertInstanceOf(ClusterMetadataCommandResult.Applied.class, outcome, outcome::toString);
+    var outcome =
+        state.apply(
+            ClusterMetadataCommandCodec.decode(ClusterMetadataCommandCodec.encode(command)));
+    var applied =
+        assertInstanceOf(ClusterMetadataCommandResult.Applied.class, outcome, outcome::toString);
     assertEquals(List.of(), state.invariantViolations());
     return applied;
   }
@@ -98,7 +101,8 @@ public final class ModelCluster {
   public String assertRejected(Code code, ClusterMetadataCommand command) {
     var before = image(state);
     var refusal =
-        assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, state.apply(command)).toException();
+        assertInstanceOf(ClusterMetadataCommandResult.Rejected.class, state.apply(command))
+            .toException();
     assertEquals(code, refusal.code(), refusal.getMessage());
     assertArrayEquals(before, image(state));
     return String.valueOf(refusal.getMessage());

@@ -129,7 +129,8 @@ final class RandomCommandGenerator {
     var extent = pick(extents);
     return switch (random.nextInt(6)) {
       case 0 -> new ClusterMetadataCommand.AddReplica(extent.pid(), node());
-      case 1 -> new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node(), rarely());
+      case 1 ->
+          new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node(), rarely());
       case 2 -> new ClusterMetadataCommand.AbortOpen(extent.pid(), extent.version());
       default ->
           new ClusterMetadataCommand.MarkReplicaCurrent(
@@ -157,11 +158,13 @@ final class RandomCommandGenerator {
       return new ClusterMetadataCommand.MarkLost(extent.pid(), extent.version());
     }
     return extent.pendingGeneration() == 0
-        ? new ClusterMetadataCommand.BeginRecovery(recovering.stream().map(ExtentMetadata::pid).toList())
+        ? new ClusterMetadataCommand.BeginRecovery(
+            recovering.stream().map(ExtentMetadata::pid).toList())
         : new ClusterMetadataCommand.CommitRecovery(
             extent.pendingGeneration(),
             recovering.stream()
-                .map(each -> new ClusterMetadataCommand.RecoveredExtent(each.pid(), some(each.current())))
+                .map(each ->
+                    new ClusterMetadataCommand.RecoveredExtent(each.pid(), some(each.current())))
                 .toList());
   }
 

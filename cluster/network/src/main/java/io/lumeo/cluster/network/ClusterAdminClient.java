@@ -63,7 +63,8 @@ public final class ClusterAdminClient implements AutoCloseable {
   /// renews the certificate.
   ///
   /// @throws IOException if the credentials are missing or damaged
-  public static ClusterAdminClient ofNode(Path certificates, List<String> masters) throws IOException {
+  public static ClusterAdminClient ofNode(Path certificates, List<String> masters)
+      throws IOException {
     return new ClusterAdminClient(NodeCredentials.load(certificates), masters);
   }
 

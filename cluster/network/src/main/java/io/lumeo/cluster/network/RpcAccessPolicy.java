@@ -7,10 +7,10 @@ import static io.lumeo.cluster.protocol.PeerIdentity.Role.GATEWAY;
 import static io.lumeo.cluster.protocol.PeerIdentity.Role.MASTER;
 
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -37,7 +37,9 @@ final class RpcAccessPolicy {
           DatanodeRequest.CheckHistory _,
           GatewayRequest<?> _ ->
           role == MASTER;
-      case DatanodeRequest<?> _, JoinRequest.RenewCertificate _, ClusterAdminRequest.ListEnrolledPeers _ ->
+      case DatanodeRequest<?> _,
+          JoinRequest.RenewCertificate _,
+          ClusterAdminRequest.ListEnrolledPeers _ ->
           role != ANONYMOUS;
       case MasterRequest.Heartbeat beat ->
           from.equals(new PeerIdentity(DATANODE, beat.status().node()));
@@ -58,7 +60,8 @@ final class RpcAccessPolicy {
     return switch (request) {
       case DatanodeRequest<?> _ -> role == DATANODE;
       case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
-      case MasterRequest<?> _, ClusterAdminRequest<?> _, ClusterFileRequest<?> _, JoinRequest _ -> role == MASTER;
+      case MasterRequest<?> _, ClusterAdminRequest<?> _, ClusterFileRequest<?> _, JoinRequest _ ->
+          role == MASTER;
     };
   }
 
@@ -72,7 +75,8 @@ final class RpcAccessPolicy {
       case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->
           change.key().startsWith(S3PropertyKeys.BUCKET)
               || change.key().startsWith(S3PropertyKeys.VERSIONING);
-      case ClusterFileRequest.ListProperties page -> page.prefix().startsWith(S3PropertyKeys.BUCKET);
+      case ClusterFileRequest.ListProperties page ->
+          page.prefix().startsWith(S3PropertyKeys.BUCKET);
       default -> true;
     };
   }
@@ -81,7 +85,8 @@ final class RpcAccessPolicy {
     var own = DatanodePropertyKeys.counters(node);
     return switch (request) {
       case ClusterFileRequest.GetProperty(var key) -> key.equals(own);
-      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) -> change.key().equals(own);
+      case ClusterFileRequest.ApplyChange(_, ClusterFileChange.SetProperty change) ->
+          change.key().equals(own);
       default -> false;
     };
   }

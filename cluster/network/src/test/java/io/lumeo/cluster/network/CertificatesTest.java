@@ -260,7 +260,8 @@ class CertificatesTest {
         .isEqualTo(Code.DENIED);
     assertThat(
             TlsNodeFixture.failureOf(
-                    network.call(master, new ClusterAdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
+                    network.call(
+                        master, new ClusterAdminRequest.Revoke(PeerIdentity.FIRST_ADMIN), HANG))
                 .code())
         .isEqualTo(Code.DENIED);
     assertThat(TlsNodeFixture.failureOf(revoke(PeerIdentity.FIRST_ADMIN)).code())
@@ -313,7 +314,8 @@ class CertificatesTest {
   void anAdminClientWaitsForAnswersUntilItIsClosed() throws IOException {
     var directory = dir.resolve("admin");
     ClusterAdminClient.setMasters(directory, List.of());
-    assertThatThrownBy(() -> ClusterAdminClient.open(directory)).hasMessageContaining("lists no masters");
+    assertThatThrownBy(() -> ClusterAdminClient.open(directory))
+        .hasMessageContaining("lists no masters");
     ClusterAdminClient.setMasters(directory, List.of(master));
 
     var client = ClusterAdminClient.open(directory);

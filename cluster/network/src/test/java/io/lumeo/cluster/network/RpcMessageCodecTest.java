@@ -63,7 +63,8 @@ class RpcMessageCodecTest {
             1, new ClusterException(ClusterException.Code.NOT_LEADER, "not here", "m2:9000"));
     var failure =
         ClusterException.of(
-            catchThrowable(() -> RpcMessageCodec.reply(frame, new ClusterAdminRequest.ScanSpace())));
+            catchThrowable(
+                () -> RpcMessageCodec.reply(frame, new ClusterAdminRequest.ScanSpace())));
     assertThat(failure).hasMessage("not here");
     assertThat(failure.code()).isEqualTo(ClusterException.Code.NOT_LEADER);
     assertThat(failure.leader()).isEqualTo("m2:9000");

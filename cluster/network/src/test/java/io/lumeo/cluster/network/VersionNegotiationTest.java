@@ -34,7 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests connections between different versions.
 class VersionNegotiationTest {
   private static final ProtocolVersion OWN = ProtocolVersion.CURRENT;
-  private static final ClusterAdminRequest.GetStatus STATUS = new ClusterAdminRequest.GetStatus(false);
+  private static final ClusterAdminRequest.GetStatus STATUS =
+      new ClusterAdminRequest.GetStatus(false);
   private static final ClusterStatus ANSWER = RecordSamples.of(ClusterStatus.class).getFirst();
 
   @TempDir Path dir;

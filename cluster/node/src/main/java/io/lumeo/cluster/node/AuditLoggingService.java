@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RequestLog.Kind;
@@ -56,7 +56,8 @@ record AuditLoggingService(
     return switch (request) {
       case ClusterAdminRequest<?> adminRequest -> eventFor(adminRequest);
       case ClusterFileRequest.ApplyChange(_, var change) -> eventFor(change);
-      case ClusterFileRequest.SealForEncoding _, ClusterFileRequest.Collect _ -> audited("", Map.of());
+      case ClusterFileRequest.SealForEncoding _, ClusterFileRequest.Collect _ ->
+          audited("", Map.of());
       case ClusterFileRequest.RepairFragment(var pid) -> audited(Long.toString(pid), Map.of());
       default -> Optional.empty();
     };
@@ -71,8 +72,10 @@ record AuditLoggingService(
       case ClusterAdminRequest.SetMode(var node, var mode) -> audited(node, Map.of("mode", mode));
       case ClusterAdminRequest.RemoveNode(var node) -> audited(node, Map.of());
       case ClusterAdminRequest.Rebalance(var running) -> audited("", Map.of("running", running));
-      case ClusterAdminRequest.LimitRepair(var limit) -> audited("", Map.of("bytesPerSecond", limit));
-      case ClusterAdminRequest.AddMaster(var member) -> audited(member.node(), Map.of("member", member));
+      case ClusterAdminRequest.LimitRepair(var limit) ->
+          audited("", Map.of("bytesPerSecond", limit));
+      case ClusterAdminRequest.AddMaster(var member) ->
+          audited(member.node(), Map.of("member", member));
       case ClusterAdminRequest.RemoveMaster(var node) -> audited(node, Map.of());
       case ClusterAdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
       case ClusterAdminRequest.AddToken it ->

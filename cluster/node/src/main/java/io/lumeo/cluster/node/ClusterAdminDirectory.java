@@ -2,8 +2,8 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.CertificateAuthority;
+import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.ClusterJoinClient;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.PeerIdentity;

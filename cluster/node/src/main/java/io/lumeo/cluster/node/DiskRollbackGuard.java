@@ -5,12 +5,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.DatanodePropertyKeys;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.RpcHandler;
@@ -188,11 +188,14 @@ final class DiskRollbackGuard implements RpcHandler {
   /// Publishes the counters before the first write, so that any copy from before this start is
   /// detected. After a failure the disks are still current, and the next check retries.
   private void publish(@Nullable String known, String counts) {
-    var change = new ClusterFileChange.SetProperty(DatanodePropertyKeys.counters(node), known, counts);
+    var change =
+        new ClusterFileChange.SetProperty(DatanodePropertyKeys.counters(node), known, counts);
     CompletableFuture<?> published =
         counts.equals(known)
             ? completedFuture(Ack.OK)
-            : call(new ClusterFileRequest.ApplyChange(loop.random().nextLong(1, Long.MAX_VALUE), change));
+            : call(
+                new ClusterFileRequest.ApplyChange(
+                    loop.random().nextLong(1, Long.MAX_VALUE), change));
     loop.onComplete(published, _ -> serveAndCheckAgain(), _ -> serveAndCheckAgain());
   }
 

@@ -214,7 +214,8 @@ public final class LocalCluster {
   ///
   /// @throws ClusterException if no leader responds
   private List<String> missingNodes(ClusterAdminClient admin) throws IOException {
-    var status = admin.call(new ClusterAdminRequest.GetStatus(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
+    var status =
+        admin.call(new ClusterAdminRequest.GetStatus(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
     var halted = status.haltReason();
     if (halted.isPresent()) {
       // Waiting does not help after a rollback.

@@ -2,8 +2,8 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.MasterBackupContents;
-import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.master.MasterMetadataBackup;
+import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.metadata.DiskRollbackCounterRemover;
 import io.lumeo.cluster.network.ConsensusProvider;
 import io.lumeo.cluster.network.NodeCredentials;
@@ -37,7 +37,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
       return Optional.empty();
     }
     var saved =
-        MasterBackupContents.read(directory(), isNew ? MasterBackupContents.STATE : IN_PROGRESS_FILE);
+        MasterBackupContents.read(
+            directory(), isNew ? MasterBackupContents.STATE : IN_PROGRESS_FILE);
     if (isNew) {
       bootstrapLog(consensus, saved.description());
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
@@ -70,7 +71,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
 
   /// After `lumeo cluster init` the directory names the first members already.
   private void bootstrapLog(
-      ConsensusProvider consensus, MasterBackupContents.BackupDescriptor backup) throws IOException {
+      ConsensusProvider consensus, MasterBackupContents.BackupDescriptor backup)
+      throws IOException {
     var raft = configuration.raftDirectory();
     Files.createDirectories(raft);
     if (hasLog(configuration)) {

@@ -112,8 +112,8 @@ final class PeerVersionTracker {
           software
               .protocol()
               .conflictWith(ProtocolVersion.CURRENT)
-              .ifPresent(
-                  reason -> problems.add(ClusterProblemFactory.protocolConflict(node, software, reason)));
+              .ifPresent(reason ->
+                  problems.add(ClusterProblemFactory.protocolConflict(node, software, reason)));
         });
     problems.addAll(status.problems());
     return JsonRecordMapper.with(

@@ -124,7 +124,8 @@ public final class RestoreDrill {
     var without = List.<String>of();
     do {
       requireNoFatalFailure();
-      var report = admin.call(new ClusterAdminRequest.Restore(without), Duration.ofSeconds(15), TIMEOUT);
+      var report =
+          admin.call(new ClusterAdminRequest.Restore(without), Duration.ofSeconds(15), TIMEOUT);
       if (report.finishedAt() != null) {
         return report;
       }

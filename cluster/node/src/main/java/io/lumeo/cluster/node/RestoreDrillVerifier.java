@@ -29,7 +29,10 @@ import java.util.stream.Stream;
 /// Compares the cluster of a [RestoreDrill] with its backup. Each check throws
 /// [StorageException.Damaged] at the first difference.
 record RestoreDrillVerifier(
-    DataBackupReader backup, ClusterState saved, ClusterAdminClient admin, ProgressMonitor progress) {
+    DataBackupReader backup,
+    ClusterState saved,
+    ClusterAdminClient admin,
+    ProgressMonitor progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE_SIZE = 1000;
 
@@ -112,7 +115,9 @@ record RestoreDrillVerifier(
   private void compareTable(VolumeInfo volume, List<ExtentMapEntry> slots) throws IOException {
     for (int first = 0; first < slots.size(); first += PAGE_SIZE) {
       var page =
-          admin.call(new ClusterAdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE)).extents();
+          admin
+              .call(new ClusterAdminRequest.ListExtents(volume.uuid(), first, PAGE_SIZE))
+              .extents();
       require(
           pids(page.stream().map(ClusterAdminRequest.ExtentInfo::slot))
               .equals(pids(slots.stream().skip(first).limit(PAGE_SIZE))),

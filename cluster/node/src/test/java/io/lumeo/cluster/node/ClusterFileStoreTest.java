@@ -85,7 +85,8 @@ class ClusterFileStoreTest {
     }
     assertThat(files.head("sizes/0").orElseThrow().etag())
         .isEqualTo("d41d8cd98f00b204e9800998ecf8427e");
-    assertThat(admin.call(new ClusterAdminRequest.ListVolumes(null, 10, false)).volumes()).isEmpty();
+    assertThat(admin.call(new ClusterAdminRequest.ListVolumes(null, 10, false)).volumes())
+        .isEmpty();
   }
 
   /// The manual gives this figure. Two in a row may be in different segments.

@@ -150,7 +150,9 @@ class ClusterNodeTest {
           .until(() -> {
             long before =
                 patiently(admin, new ClusterAdminRequest.GetStatus(false)).masters().appliedIndex();
-            return patiently(admin, new ClusterAdminRequest.GetStatus(false)).masters().appliedIndex()
+            return patiently(admin, new ClusterAdminRequest.GetStatus(false))
+                    .masters()
+                    .appliedIndex()
                 == before;
           });
 
@@ -266,14 +268,16 @@ class ClusterNodeTest {
     return NodeConfiguration.read(Files.writeString(directory.resolve(id + ".yaml"), text), role);
   }
 
-  private static JoinToken token(ClusterAdminClient admin, PeerIdentity.Role role) throws IOException {
+  private static JoinToken token(ClusterAdminClient admin, PeerIdentity.Role role)
+      throws IOException {
     var token = JoinToken.create(admin.credentials());
-    patiently(admin, new ClusterAdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
+    patiently(
+        admin, new ClusterAdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
     return token;
   }
 
-  private static <R extends Record> R patiently(ClusterAdminClient admin, ClusterAdminRequest<R> request)
-      throws IOException {
+  private static <R extends Record> R patiently(
+      ClusterAdminClient admin, ClusterAdminRequest<R> request) throws IOException {
     return admin.call(request, TestTimeouts.HANG, TestTimeouts.HANG);
   }
 

@@ -9,11 +9,11 @@ import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.Nightly;
@@ -108,7 +108,8 @@ class ErasureCodedFilesTest {
         .pollInterval(Duration.ofSeconds(1))
         .until(() -> {
           call(admin, new ClusterFileRequest.SealForEncoding());
-          return call(admin, new ClusterFileRequest.GetHealth(file.id())).erasureCodedBytes() == SIZE_BYTES
+          return call(admin, new ClusterFileRequest.GetHealth(file.id())).erasureCodedBytes()
+                  == SIZE_BYTES
               && usedBytes(admin) < SIZE_BYTES * 2;
         });
     return file;

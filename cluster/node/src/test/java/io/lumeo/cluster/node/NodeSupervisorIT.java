@@ -35,7 +35,8 @@ class NodeSupervisorIT {
       try (var admin = ClusterAdminClient.open(cluster.credentials())) {
         long committed = 7 << 20;
         try (var _ = NodeSupervisor.start(master, fatal::add)) {
-          admin.call(new ClusterAdminRequest.LimitRepair(committed), TestTimeouts.HANG, TestTimeouts.HANG);
+          admin.call(
+              new ClusterAdminRequest.LimitRepair(committed), TestTimeouts.HANG, TestTimeouts.HANG);
           disk.fill();
           // Until what the log had reserved is used up, and the master has closed its port.
           while (listens(master)) {

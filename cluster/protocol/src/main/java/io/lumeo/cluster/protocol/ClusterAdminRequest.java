@@ -33,7 +33,8 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   record VolumePage(List<VolumeInfo> volumes, long sequence, boolean stale) {}
 
   /// Lists a page of a volume's extents.
-  record ListExtents(String volume, int first, int limit) implements ClusterAdminRequest<ExtentPage> {}
+  record ListExtents(String volume, int first, int limit)
+      implements ClusterAdminRequest<ExtentPage> {}
 
   record ExtentPage(List<ExtentInfo> extents) {}
 
@@ -61,12 +62,14 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   /// @param pids at most [#MAX_PIDS]
   /// @param discard whether the extents read as zeroes from now on; otherwise I/O to them fails
   ///   until a replica returns
-  record Salvage(String volume, List<Long> pids, boolean discard) implements ClusterAdminRequest<Ack> {
+  record Salvage(String volume, List<Long> pids, boolean discard)
+      implements ClusterAdminRequest<Ack> {
     public static final int MAX_PIDS = 1000;
   }
 
   /// Lists a page of the extents assigned to a datanode, in pid order.
-  record ListChunks(String node, long afterPid, int limit) implements ClusterAdminRequest<ChunkPage> {}
+  record ListChunks(String node, long afterPid, int limit)
+      implements ClusterAdminRequest<ChunkPage> {}
 
   record GetChunk(long pid) implements ClusterAdminRequest<ChunkInfo> {}
 
@@ -131,7 +134,8 @@ public sealed interface ClusterAdminRequest<R extends Record> extends ClusterReq
   ///
   /// @param knownRevocations the [EnrolledPeer#digest] of the last list that the sender received,
   ///   or -1; if it still matches, the reply lists no peers
-  record ListEnrolledPeers(long knownRevocations) implements ClusterAdminRequest<EnrolledPeerList> {}
+  record ListEnrolledPeers(long knownRevocations)
+      implements ClusterAdminRequest<EnrolledPeerList> {}
 
   /// The reply to [Revoke] and [ListEnrolledPeers].
   ///

@@ -1,13 +1,13 @@
 package io.lumeo.cluster.protocol;
 
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
+import io.lumeo.cluster.protocol.files.ClusterFileStats;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileSpan;
-import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
@@ -24,7 +24,8 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
   /// Applies a change.
   ///
   /// @param id a random idempotency key; a retry has no effect and gets the same reply
-  record ApplyChange(long id, ClusterFileChange change) implements ClusterFileRequest<ChangeReply> {}
+  record ApplyChange(long id, ClusterFileChange change)
+      implements ClusterFileRequest<ChangeReply> {}
 
   /// The reply to a [ApplyChange].
   ///
@@ -40,7 +41,8 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
 
   record VersionReply(@Nullable FileVersion version, boolean stale) {}
 
-  record ListFiles(FileListingQuery query, boolean stale) implements ClusterFileRequest<FileListingPage> {}
+  record ListFiles(FileListingQuery query, boolean stale)
+      implements ClusterFileRequest<FileListingPage> {}
 
   /// Lists a page of a version's spans, starting with the one that contains `position`. A leader
   /// that knows the version replies without confirming its leadership, so the locations may be

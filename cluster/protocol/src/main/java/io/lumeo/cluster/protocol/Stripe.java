@@ -38,7 +38,8 @@ public record Stripe(
     var others = new ArrayList<>(fragments);
     var old = fragments.get(fragment);
     others.set(
-        fragment, new ExtentMapEntry(fragment, old.pid(), old.generation(), old.shared(), List.of()));
+        fragment,
+        new ExtentMapEntry(fragment, old.pid(), old.generation(), old.shared(), List.of()));
     return new Stripe(data, blocks, others, original);
   }
 

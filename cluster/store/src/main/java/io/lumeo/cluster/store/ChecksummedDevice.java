@@ -171,7 +171,9 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     long last = (checksumOffset(block + 1) - 1) / ALLOCATION_BYTES;
     for (long step = checksumOffset(block) / ALLOCATION_BYTES; step <= last; step++) {
       if (!allocatedSteps.get((int) step)) {
-        journal.file(ExtentStoreFileType.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
+        journal
+            .file(ExtentStoreFileType.CHECKSUMS)
+            .allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
         allocatedSteps.set((int) step);
       }
     }

@@ -25,7 +25,8 @@ final class ExtentStoreDirectory implements ExtentStoreFileSet {
   private final Path dir;
   private final FileStore fileSystem;
   private final FileDevice lock;
-  private final Map<ExtentStoreFileType, ExtentStoreFile> files = new EnumMap<>(ExtentStoreFileType.class);
+  private final Map<ExtentStoreFileType, ExtentStoreFile> files =
+      new EnumMap<>(ExtentStoreFileType.class);
 
   private ExtentStoreDirectory(Path dir, FileStore fileSystem, FileDevice lock) {
     this.dir = dir;

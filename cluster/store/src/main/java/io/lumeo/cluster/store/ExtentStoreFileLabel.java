@@ -66,7 +66,8 @@ record ExtentStoreFileLabel(
     return sector;
   }
 
-  static ExtentStoreFileLabel decode(MemorySegment sector, ExtentStoreFile file) throws StorageException {
+  static ExtentStoreFileLabel decode(MemorySegment sector, ExtentStoreFile file)
+      throws StorageException {
     if (!ExtentStoreEncoding.hasValidChecksum(sector, file.part().code)
         || sector.get(U64, MAGIC) != MAGIC_VALUE) {
       throw file.damaged("checksum mismatch in its label");

@@ -16,7 +16,9 @@ record ExtentStoreFormat(long capacityBytes, ExtentGeometry geometry, long logBy
   static ExtentStoreFormat of(long capacityBytes, ExtentGeometry geometry)
       throws StorageException.InvalidArgument {
     int block = geometry.blockBytes();
-    if (block <= 0 || block % MIN_BLOCK_BYTES != 0 || block > ExtentStoreEncoding.ZEROES.byteSize()) {
+    if (block <= 0
+        || block % MIN_BLOCK_BYTES != 0
+        || block > ExtentStoreEncoding.ZEROES.byteSize()) {
       throw new StorageException.InvalidArgument(
           "invalid block size of %d bytes: expected a multiple of 64 KiB up to 1 MiB"
               .formatted(block));
@@ -46,13 +48,22 @@ record ExtentStoreFormat(long capacityBytes, ExtentGeometry geometry, long logBy
   /// Durably formats an empty store. The files must have their final sizes and contain only holes.
   void write(ExtentStoreFileSet files) throws IOException {
     files.get(ExtentStoreFileType.LOG).allocate(0, logBytes);
-    files.get(ExtentStoreFileType.METADATA).allocate(0, ExtentStoreSpaceManager.METADATA_STEP_BYTES);
+    files
+        .get(ExtentStoreFileType.METADATA)
+        .allocate(0, ExtentStoreSpaceManager.METADATA_STEP_BYTES);
     var label =
         new ExtentStoreFileLabel(
-            new SecureRandom().nextLong(), geometry, (int) (logBytes / ExtentStoreEncoding.SECTOR), 0, 0);
+            new SecureRandom().nextLong(),
+            geometry,
+            (int) (logBytes / ExtentStoreEncoding.SECTOR),
+            0,
+            0);
     var journal =
         new ExtentStoreJournal(
-            files, label, Runnable::run, new ExtentStoreHealth(files.get(ExtentStoreFileType.LOG).name()));
+            files,
+            label,
+            Runnable::run,
+            new ExtentStoreHealth(files.get(ExtentStoreFileType.LOG).name()));
     ThinPool.format(
         new JournaledDevice(journal, ExtentStoreFileType.METADATA),
         new JournaledDevice(journal, ExtentStoreFileType.DATA),

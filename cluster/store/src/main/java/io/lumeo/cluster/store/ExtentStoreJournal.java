@@ -41,13 +41,18 @@ final class ExtentStoreJournal {
   private long copiedBytes;
 
   /// Creates a journal on files for which [WalReplayer] has returned `label`.
-  ExtentStoreJournal(ExtentStoreFileSet files, ExtentStoreFileLabel label, Executor background, ExtentStoreHealth health) {
+  ExtentStoreJournal(
+      ExtentStoreFileSet files,
+      ExtentStoreFileLabel label,
+      Executor background,
+      ExtentStoreHealth health) {
     this.files = files;
     this.label = label;
     this.blockBytes = label.geometry().blockBytes();
     this.log = new WriteAheadLog(files.get(ExtentStoreFileType.LOG), label);
     this.recent = new RecentBlockTracker(files.get(ExtentStoreFileType.DATA), blockBytes);
-    this.writeBehind = new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
+    this.writeBehind =
+        new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
     this.checkpointer = new Checkpointer(files, label, recent, background, health);
   }
 

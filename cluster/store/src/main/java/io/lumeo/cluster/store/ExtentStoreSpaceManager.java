@@ -9,7 +9,8 @@ import java.util.List;
 /// Accounts for the space of a store. A write first claims the data blocks that it may need, so it
 /// never fails halfway for lack of space. Thread-safe.
 final class ExtentStoreSpaceManager {
-  private static final System.Logger LOG = System.getLogger(ExtentStoreSpaceManager.class.getName());
+  private static final System.Logger LOG =
+      System.getLogger(ExtentStoreSpaceManager.class.getName());
 
   /// The initial size of the pool's metadata, and the increment when less than half of this is
   /// free.
@@ -57,7 +58,9 @@ final class ExtentStoreSpaceManager {
   /// it may hold the only replicas.
   void reserve() throws IOException {
     try {
-      for (var part : List.of(ExtentStoreFileType.LOG, ExtentStoreFileType.METADATA, ExtentStoreFileType.EXTENTS)) {
+      for (var part :
+          List.of(
+              ExtentStoreFileType.LOG, ExtentStoreFileType.METADATA, ExtentStoreFileType.EXTENTS)) {
         var file = files.get(part);
         if (file.sizeBytes() > 0) {
           file.allocate(0, file.sizeBytes());

@@ -154,7 +154,8 @@ final class ExtentTable {
       device.close();
     }
     pool.delete(row.id);
-    journal.write(ExtentStoreFileType.EXTENTS, offset(row), ExtentStoreEncoding.ZEROES.asSlice(0, ROW_BYTES));
+    journal.write(
+        ExtentStoreFileType.EXTENTS, offset(row), ExtentStoreEncoding.ZEROES.asSlice(0, ROW_BYTES));
     usedRows.clear(row.id.value());
   }
 

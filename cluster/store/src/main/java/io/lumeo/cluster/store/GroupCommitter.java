@@ -36,7 +36,11 @@ final class GroupCommitter {
   private long begunCommits;
   private long endedCommits;
 
-  GroupCommitter(ThinPool pool, ExtentStoreJournal journal, ExtentStoreSpaceManager space, ExtentStoreHealth health) {
+  GroupCommitter(
+      ThinPool pool,
+      ExtentStoreJournal journal,
+      ExtentStoreSpaceManager space,
+      ExtentStoreHealth health) {
     this.pool = pool;
     this.journal = journal;
     this.space = space;

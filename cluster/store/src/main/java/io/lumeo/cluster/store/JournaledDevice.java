@@ -42,7 +42,8 @@ class JournaledDevice implements BlockDevice {
     for (long done = 0; done < lengthBytes; done += ExtentStoreEncoding.PAGE) {
       write(
           offset + done,
-          ExtentStoreEncoding.ZEROES.asSlice(0, Math.min(ExtentStoreEncoding.PAGE, lengthBytes - done)));
+          ExtentStoreEncoding.ZEROES.asSlice(
+              0, Math.min(ExtentStoreEncoding.PAGE, lengthBytes - done)));
     }
   }
 

@@ -62,7 +62,9 @@ public final class JournaledExtentStore implements ExtentStore {
   public static JournaledExtentStore openOrQuarantine(
       Path dir, long capacityBytes, ExtentGeometry geometry) throws IOException {
     return inDirectory(
-        dir, ExtentStoreFormat.of(capacityBytes, geometry), JournaledExtentStore::openFilesOrQuarantine);
+        dir,
+        ExtentStoreFormat.of(capacityBytes, geometry),
+        JournaledExtentStore::openFilesOrQuarantine);
   }
 
   /// Whether `dir` holds a store, intact or damaged. Callers that expect a store must check this
@@ -84,7 +86,8 @@ public final class JournaledExtentStore implements ExtentStore {
 
   @FunctionalInterface
   private interface Opener {
-    JournaledExtentStore open(ExtentStoreDirectory directory, ExtentStoreFormat format) throws IOException;
+    JournaledExtentStore open(ExtentStoreDirectory directory, ExtentStoreFormat format)
+        throws IOException;
   }
 
   private static JournaledExtentStore inDirectory(Path dir, ExtentStoreFormat format, Opener opener)
@@ -99,8 +102,8 @@ public final class JournaledExtentStore implements ExtentStore {
     }
   }
 
-  private static JournaledExtentStore openFiles(ExtentStoreDirectory directory, ExtentStoreFormat format)
-      throws IOException {
+  private static JournaledExtentStore openFiles(
+      ExtentStoreDirectory directory, ExtentStoreFormat format) throws IOException {
     directory.openFiles(format);
     return new JournaledExtentStore(
         directory, format, Thread.ofPlatform().name("store-background").daemon()::start);
@@ -129,7 +132,8 @@ public final class JournaledExtentStore implements ExtentStore {
     this.files = files;
     this.blockBytes = geometry.blockBytes();
     this.health = new ExtentStoreHealth(files.get(ExtentStoreFileType.DATA).name());
-    this.journal = new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health);
+    this.journal =
+        new ExtentStoreJournal(files, WalReplayer.run(files, geometry), background, health);
     this.pool =
         ThinPool.open(
             checkedMetadata(),
@@ -177,7 +181,8 @@ public final class JournaledExtentStore implements ExtentStore {
       // The pool is out of metadata space or snapshot times.
       throw new StorageException.OutOfSpace(
           "cannot create extent %d in %s: %s"
-              .formatted(pid, files.get(ExtentStoreFileType.METADATA).name(), refusal.getMessage()));
+              .formatted(
+                  pid, files.get(ExtentStoreFileType.METADATA).name(), refusal.getMessage()));
     }
   }
 

@@ -100,7 +100,8 @@ final class RedoRecordBuffer {
     }
   }
 
-  private static void copy(ExtentStoreFile data, long from, long to, int lengthBytes) throws IOException {
+  private static void copy(ExtentStoreFile data, long from, long to, int lengthBytes)
+      throws IOException {
     if (from < 0) {
       data.zero(to, lengthBytes);
       return;

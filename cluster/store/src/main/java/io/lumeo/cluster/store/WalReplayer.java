@@ -11,7 +11,8 @@ final class WalReplayer {
 
   /// Replays the log and returns its new label. The log is then empty and has a new generation, so
   /// remnants of a torn entry cannot appear to be part of a new one.
-  static ExtentStoreFileLabel run(ExtentStoreFileSet files, ExtentGeometry geometry) throws IOException {
+  static ExtentStoreFileLabel run(ExtentStoreFileSet files, ExtentGeometry geometry)
+      throws IOException {
     var logFile = files.get(ExtentStoreFileType.LOG);
     var label = logFile.readLabel();
     var log = new WriteAheadLog(logFile, label);
@@ -35,7 +36,8 @@ final class WalReplayer {
   }
 
   private static void requireMatch(
-      ExtentStoreFile file, ExtentStoreFile log, ExtentStoreFileLabel logLabel, long logEnd) throws IOException {
+      ExtentStoreFile file, ExtentStoreFile log, ExtentStoreFileLabel logLabel, long logEnd)
+      throws IOException {
     var label = file.readLabel();
     if (label.store() != logLabel.store()) {
       throw file.damaged("it belongs to a different store than the log");

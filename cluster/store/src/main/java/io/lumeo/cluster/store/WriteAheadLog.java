@@ -104,7 +104,8 @@ final class WriteAheadLog {
     long length = Math.min(STEP_SECTORS, Math.min(firstLapEnd - from, sectors - index(from)));
     // Page by page: Linux would cache one large write as one folio, and walk it at every flush.
     for (long done = 0; done < length; done += PAGE_SECTORS) {
-      file.write(offset(from + done), ExtentStoreEncoding.ZEROES.asSlice(0, ExtentStoreEncoding.PAGE));
+      file.write(
+          offset(from + done), ExtentStoreEncoding.ZEROES.asSlice(0, ExtentStoreEncoding.PAGE));
     }
     zeroedUntil = from + length;
     return true;

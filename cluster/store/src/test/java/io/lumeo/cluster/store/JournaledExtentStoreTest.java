@@ -40,7 +40,9 @@ class JournaledExtentStoreTest {
 
     JournaledExtentStore.open(copy, 64L * BLOCK, GEOMETRY).close();
 
-    for (var part : List.of(ExtentStoreFileType.LOG, ExtentStoreFileType.METADATA, ExtentStoreFileType.EXTENTS)) {
+    for (var part :
+        List.of(
+            ExtentStoreFileType.LOG, ExtentStoreFileType.METADATA, ExtentStoreFileType.EXTENTS)) {
       assertThat(allocatedBytes(copy, part))
           .isGreaterThanOrEqualTo(Files.size(copy.resolve(part.fileName())));
     }
@@ -228,7 +230,8 @@ class JournaledExtentStoreTest {
     store.flush();
 
     long logged =
-        (disks.get(ExtentStoreFileType.EXTENTS).readLabel().position() - before) * ExtentStoreEncoding.SECTOR;
+        (disks.get(ExtentStoreFileType.EXTENTS).readLabel().position() - before)
+            * ExtentStoreEncoding.SECTOR;
     assertThat(logged).isLessThan(store.usedBytes() / 20);
     assertThat(holds(disks.crash(new Random(1)).open(), 70, 0, 4 * BLOCK, 1)).isTrue();
   }

@@ -22,10 +22,12 @@ final class SimulatedStoreFiles implements ExtentStoreFileSet {
   static final ExtentGeometry GEOMETRY = new ExtentGeometry(BLOCK, 4);
 
   private final ExtentStoreFormat format;
-  private final Map<ExtentStoreFileType, CrashingDisk> disks = new EnumMap<>(ExtentStoreFileType.class);
+  private final Map<ExtentStoreFileType, CrashingDisk> disks =
+      new EnumMap<>(ExtentStoreFileType.class);
   private final Queue<Runnable> background = new ConcurrentLinkedQueue<>();
 
-  private SimulatedStoreFiles(ExtentStoreFormat format, Function<ExtentStoreFileType, CrashingDisk> disk) {
+  private SimulatedStoreFiles(
+      ExtentStoreFormat format, Function<ExtentStoreFileType, CrashingDisk> disk) {
     this.format = format;
     for (var part : ExtentStoreFileType.values()) {
       disks.put(part, disk.apply(part));

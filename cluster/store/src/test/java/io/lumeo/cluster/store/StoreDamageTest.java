@@ -81,7 +81,9 @@ class StoreDamageTest {
       if (sector == 0 || sector >= logOffset(disks, ExtentStoreFileType.LOG)) {
         var damaged = disks.with(ExtentStoreFileType.EXTENTS, withoutWitness);
         damaged.flip(
-            ExtentStoreFileType.LOG, sector + random.nextInt(ExtentStoreEncoding.SECTOR), random.nextInt(8));
+            ExtentStoreFileType.LOG,
+            sector + random.nextInt(ExtentStoreEncoding.SECTOR),
+            random.nextInt(8));
         assertThatThrownBy(damaged::open).isInstanceOf(StorageException.Damaged.class);
         flipped++;
       }
@@ -106,7 +108,9 @@ class StoreDamageTest {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     overwriteAndFlush(store, 2);
-    disks.disk(ExtentStoreFileType.LOG).discard(logOffset(disks, ExtentStoreFileType.EXTENTS) - 8192, 8192);
+    disks
+        .disk(ExtentStoreFileType.LOG)
+        .discard(logOffset(disks, ExtentStoreFileType.EXTENTS) - 8192, 8192);
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -139,7 +143,8 @@ class StoreDamageTest {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
     for (long sector : disks.usedSectors(ExtentStoreFileType.METADATA)) {
-      if (sector > ExtentStoreFileType.METADATA.contentOffset && sector % ExtentStoreEncoding.PAGE == 0) {
+      if (sector > ExtentStoreFileType.METADATA.contentOffset
+          && sector % ExtentStoreEncoding.PAGE == 0) {
         disks.flip(ExtentStoreFileType.METADATA, sector, 0);
       }
     }
@@ -191,7 +196,8 @@ class StoreDamageTest {
 
   @ParameterizedTest
   @EnumSource
-  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(ExtentStoreFileType part) throws IOException {
+  void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(ExtentStoreFileType part)
+      throws IOException {
     createStoreInDirectory();
     Files.delete(dir.resolve(part.fileName()));
 
@@ -265,7 +271,8 @@ class StoreDamageTest {
   }
 
   /// The log file offset of the position in the label of `part`.
-  private static long logOffset(SimulatedStoreFiles disks, ExtentStoreFileType part) throws IOException {
+  private static long logOffset(SimulatedStoreFiles disks, ExtentStoreFileType part)
+      throws IOException {
     return ExtentStoreFileType.LOG.contentOffset
         + disks.get(part).readLabel().position() * ExtentStoreEncoding.SECTOR;
   }

@@ -3,15 +3,15 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.backup.ClusterBackupKind;
 import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.backup.ClusterBackupSummary;
-import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.files.ClusterFileRecovery;
+import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.network.NodeRestClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterTopology;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -187,7 +187,8 @@ public final class ClusterAdmin {
       throws StorageSystemException {
     masters.call(
         "add the master " + node,
-        new ClusterAdminRequest.AddMaster(new ReplicatedLog.RaftMember(node, address, raftAddress)));
+        new ClusterAdminRequest.AddMaster(
+            new ReplicatedLog.RaftMember(node, address, raftAddress)));
     return node(node);
   }
 
@@ -300,7 +301,8 @@ public final class ClusterAdmin {
   ///
   /// @param stale whether any master may respond; the page then indicates if it may be outdated
   /// @throws StorageSystemException.Unreachable if no suitable master responds
-  public FileListingPage listFiles(FileListingQuery query, boolean stale) throws StorageSystemException {
+  public FileListingPage listFiles(FileListingQuery query, boolean stale)
+      throws StorageSystemException {
     return masters.withClient(
         "list the files", client -> client.call(new ClusterFileRequest.ListFiles(query, stale)));
   }
@@ -313,7 +315,8 @@ public final class ClusterAdmin {
   /// Creates a backup; see [ClusterBackupLocation#create].
   ///
   /// @throws StorageSystemException if the cluster cannot be read or the backup cannot be written
-  public ClusterBackupSummary backUp(ClusterBackupLocation location, ClusterBackupKind kind, ProgressMonitor progress)
+  public ClusterBackupSummary backUp(
+      ClusterBackupLocation location, ClusterBackupKind kind, ProgressMonitor progress)
       throws StorageSystemException {
     return masters.withClient("take a backup", client -> location.create(kind, client, progress));
   }
@@ -332,15 +335,16 @@ public final class ClusterAdmin {
       throws StorageSystemException {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
-    masters.call("adopt the orphan extents", new ClusterAdminRequest.Adopt(orphanId, uuid, name, over));
+    masters.call(
+        "adopt the orphan extents", new ClusterAdminRequest.Adopt(orphanId, uuid, name, over));
     return uuid;
   }
 
   /// Recovers files; see [ClusterFileRecovery#run].
   ///
   /// @throws StorageSystemException if the recovery fails
-  public ClusterFileRecovery.Result recoverFiles(ClusterFileRecovery.Options options, ProgressMonitor progress)
-      throws StorageSystemException {
+  public ClusterFileRecovery.Result recoverFiles(
+      ClusterFileRecovery.Options options, ProgressMonitor progress) throws StorageSystemException {
     return masters.withClient(
         "recover the files", client -> ClusterFileRecovery.run(client, options, progress));
   }

@@ -19,7 +19,8 @@ import java.util.TreeMap;
 /// no journal or lock is needed. Thread-safe.
 ///
 /// @param system the system name
-record ClusterChangeExecutor(String system, MasterConnection masters, ClusterVolumeDataAccessor content) {
+record ClusterChangeExecutor(
+    String system, MasterConnection masters, ClusterVolumeDataAccessor content) {
   /// Plans the change and asks the masters to validate it and estimate its effect on space.
   Plan plan(Change change, PlanId id) throws StorageSystemException {
     // Read first, so that concurrent changes are ordered after the plan.

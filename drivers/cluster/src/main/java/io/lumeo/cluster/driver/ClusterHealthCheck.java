@@ -237,7 +237,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       for (var disk : datanode.status().disks()) {
         if (disk.isOutOfSpace()) {
           problems.add(
-              StatusAlertMapper.alertOf(ClusterProblemFactory.datanodeFileSystemFull(disk.name(), node)));
+              StatusAlertMapper.alertOf(
+                  ClusterProblemFactory.datanodeFileSystemFull(disk.name(), node)));
         } else if (disk.failure() != null) {
           add(
               ProblemCode.DISK_FAILED,

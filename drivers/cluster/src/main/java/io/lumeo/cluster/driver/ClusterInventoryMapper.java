@@ -60,7 +60,8 @@ record ClusterInventoryMapper(ClusterStatus status, @Nullable FailoverSocketLink
 
   /// Volumes are in the order of their creation.
   Inventory of(String system, VolumePage volumes, Instant now) {
-    var exports = new NbdExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
+    var exports =
+        new NbdExportNameResolver(volumes.volumes().stream().map(VolumeInfo::ref).toList());
     var ordered =
         volumes.volumes().stream()
             .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));

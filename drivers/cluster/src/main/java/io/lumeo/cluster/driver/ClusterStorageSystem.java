@@ -13,9 +13,9 @@ import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
@@ -176,7 +176,8 @@ final class ClusterStorageSystem implements StorageSystem {
   private static List<ReclaimableSnapshotSpace> spaces(Collection<VolumeInfo> volumes) {
     return volumes.stream()
         .filter(volume -> volume.snapshot() && volume.uniqueBytes() >= 0)
-        .map(volume -> new ReclaimableSnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
+        .map(volume ->
+            new ReclaimableSnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
         .toList();
   }
 
@@ -192,7 +193,8 @@ final class ClusterStorageSystem implements StorageSystem {
   @Override
   public SpaceUsageExplanation explain(String volume) throws StorageSystemException {
     masters.call("scan the cluster's space usage", new ClusterAdminRequest.ScanSpace());
-    var explanation = masters.call("explain a volume", new ClusterAdminRequest.ExplainSpace(volume));
+    var explanation =
+        masters.call("explain a volume", new ClusterAdminRequest.ExplainSpace(volume));
     return SpaceExplanationMapper.of(explanation, masters.status().geometry());
   }
 
@@ -219,8 +221,8 @@ final class ClusterStorageSystem implements StorageSystem {
   }
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     if (host == null) {
       throw new StorageSystemException.Unsupported(
           "no host is available to inspect the volumes of this pool",

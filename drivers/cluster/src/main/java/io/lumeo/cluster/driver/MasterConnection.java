@@ -52,7 +52,8 @@ final class MasterConnection {
   }
 
   /// @param action the action, for error messages: `list the volumes`
-  <R extends Record> R call(String action, ClusterAdminRequest<R> request) throws StorageSystemException {
+  <R extends Record> R call(String action, ClusterAdminRequest<R> request)
+      throws StorageSystemException {
     return withClient(action, open -> open.call(request));
   }
 
@@ -78,7 +79,9 @@ final class MasterConnection {
     try {
       return withClient(
           action,
-          open -> open.call(new ClusterAdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
+          open ->
+              open.call(
+                  new ClusterAdminRequest.GetStatus(false), ELECTION_TIMEOUT, ELECTION_TIMEOUT));
     } catch (StorageSystemException.Unreachable _) {
       // If no master answers at all, this fails in the same way.
       var any = call(action, new ClusterAdminRequest.GetStatus(true));

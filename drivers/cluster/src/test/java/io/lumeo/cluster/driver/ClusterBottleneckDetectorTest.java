@@ -37,7 +37,9 @@ class ClusterBottleneckDetectorTest {
   }
 
   private static List<String> details(DatanodeStats... datanodes) {
-    return ClusterBottleneckDetector.detect(List.of(datanodes)).stream().map(Problem::detail).toList();
+    return ClusterBottleneckDetector.detect(List.of(datanodes)).stream()
+        .map(Problem::detail)
+        .toList();
   }
 
   /// From milliseconds.

@@ -41,7 +41,8 @@ class ClusterHealthCheckTest {
   private static final Problem OVERDUE = ClusterProblemFactory.maintenanceOverdue("d1", 24);
   private static final Problem UNHEARD = ClusterProblemFactory.heartbeatsMissing("d1", "m");
   private static final Problem CONFLICT =
-      ClusterProblemFactory.protocolConflict("d1", SoftwareVersion.CURRENT, "they do not run together");
+      ClusterProblemFactory.protocolConflict(
+          "d1", SoftwareVersion.CURRENT, "they do not run together");
   private static final Problem NOT_HEALED = ClusterProblemFactory.repairBlocked(2, "no room");
 
   private final List<ClusterStatus.NodeVersion> versions = new ArrayList<>();
@@ -59,7 +60,8 @@ class ClusterHealthCheckTest {
     assertAlert(ClusterProblemFactory.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
     assertAlert(ClusterProblemFactory.placementViolated(3), "replicas-colocated " + POOL);
     assertAlert(
-        ClusterProblemFactory.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
+        ClusterProblemFactory.erasureCodingBlocked(3, "add a machine"),
+        "erasure-coding-stalled " + POOL);
     assertAlert(KEPT_OUT, "restore-unfinished d1");
     assertAlert(ClusterProblemFactory.extentsOrphaned(2), "restore-unfinished " + POOL);
     assertAlert(ClusterProblemFactory.segmentsHeld(2), "restore-unfinished " + POOL);
@@ -135,7 +137,9 @@ class ClusterHealthCheckTest {
     assertThat(found(ClusterProblemFactory.rollbackDetected("d1")))
         .containsExactly("masters-rolled-back " + POOL);
     assertThat(
-            ClusterHealthCheck.of(status(ClusterProblemFactory.rollbackDetected("d1"))).health().state())
+            ClusterHealthCheck.of(status(ClusterProblemFactory.rollbackDetected("d1")))
+                .health()
+                .state())
         .isEqualTo(HealthStatus.State.FAILED);
     assertThat(found(ClusterProblemFactory.historyUnconfirmed("d1")))
         .containsExactly("data-unavailable " + POOL);
@@ -192,7 +196,10 @@ class ClusterHealthCheckTest {
   @Test
   void theCommandsOfTheMastersGetTheOptionsThatFindTheCluster() {
     var status =
-        status(OVERDUE, ClusterProblemFactory.extentsOrphaned(2), ClusterProblemFactory.segmentsHeld(2));
+        status(
+            OVERDUE,
+            ClusterProblemFactory.extentsOrphaned(2),
+            ClusterProblemFactory.segmentsHeld(2));
     var inventory =
         new ClusterInventoryMapper(status)
             .of("c", new VolumePage(List.of(), 1, false), Instant.EPOCH);

@@ -53,14 +53,17 @@ class ClusterViewTest {
     assertThat(usable(small, small, small, small)).isEqualTo(new ClusterUsableSpace(106, 106, 3));
     assertThat(usable(small, small, small, datanode(false, 100, 0)))
         .isEqualTo(new ClusterUsableSpace(80, 80, 3));
-    assertThat(usable(small, small, datanode(true, 9000, 0))).isEqualTo(new ClusterUsableSpace(80, 80, 3));
-    assertThat(usable(small, small, datanode(true, 100, 90))).isEqualTo(new ClusterUsableSpace(80, 0, 3));
+    assertThat(usable(small, small, datanode(true, 9000, 0)))
+        .isEqualTo(new ClusterUsableSpace(80, 80, 3));
+    assertThat(usable(small, small, datanode(true, 100, 90)))
+        .isEqualTo(new ClusterUsableSpace(80, 0, 3));
     assertThat(usable(small, small)).isEqualTo(new ClusterUsableSpace(80, 80, 2));
     assertThat(usable()).isEqualTo(new ClusterUsableSpace(0, 0, 1));
   }
 
   private static ClusterUsableSpace usable(ClusterStatus.DatanodeInfo... nodes) {
-    return ClusterUsableSpace.of(JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
+    return ClusterUsableSpace.of(
+        JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
   }
 
   private static ClusterStatus.DatanodeInfo datanode(boolean up, long size, long allocated) {

@@ -11,8 +11,8 @@ import io.lumeo.lvm.HostCommandRunner;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmStateReader;
 import io.lumeo.lvm.plan.LvmPlanStep;
-import io.lumeo.lvm.plan.RollbackPlanner;
 import io.lumeo.lvm.plan.PlanStepCondition;
+import io.lumeo.lvm.plan.RollbackPlanner;
 import io.lumeo.lvm.report.LogicalVolumeRow;
 import io.lumeo.lvm.report.VolumeGroupRow;
 import io.lumeo.problem.RemedyAction;
@@ -162,7 +162,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
     }
     var failing = firstUnmetPrecondition(step);
     var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
-    while (failing.orElse(null) instanceof PlanStepCondition.NotInUse && waiting.awaitNextAttempt()) {
+    while (failing.orElse(null) instanceof PlanStepCondition.NotInUse
+        && waiting.awaitNextAttempt()) {
       look(step.preconditions());
       failing = firstUnmetPrecondition(step);
     }
@@ -234,8 +235,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
   }
 
   /// A command that timed out or was cut off may have succeeded.
-  private Optional<CommandResult> resolveUnknownResult(LvmPlanStep step, HostCommandException failure)
-      throws StorageSystemException {
+  private Optional<CommandResult> resolveUnknownResult(
+      LvmPlanStep step, HostCommandException failure) throws StorageSystemException {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
             .formatted(planLabel(), step.title(), failure.getMessage());
@@ -295,7 +296,8 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
             .group(draft.plan().pool())
             .map(group -> group.group().extentBytes())
             .orElse(0L);
-    return LvmErrorClassifier.failure(result.stderr(), step.title(), result.errorLine(), extentBytes);
+    return LvmErrorClassifier.failure(
+        result.stderr(), step.title(), result.errorLine(), extentBytes);
   }
 
   @Override

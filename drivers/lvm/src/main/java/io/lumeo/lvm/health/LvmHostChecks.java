@@ -13,7 +13,8 @@ import io.lumeo.storage.plan.Change.MaintenanceTask;
 import java.util.List;
 
 /// Host-wide LVM health checks: dmeventd, metadata backups and unfinished moves.
-record LvmHostChecks(LvmHealthCheckContext host, LvmBackupStatus backups, ProblemCollector problems) {
+record LvmHostChecks(
+    LvmHealthCheckContext host, LvmBackupStatus backups, ProblemCollector problems) {
   /// Each change of a group adds files to the archive, and LVM reads all their names.
   private static final int MAX_ARCHIVED_FILES = 5_000;
 

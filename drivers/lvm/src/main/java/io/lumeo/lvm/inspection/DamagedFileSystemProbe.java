@@ -12,7 +12,8 @@ import java.util.Optional;
 
 /// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
 /// superblocks and partition tables.
-record DamagedFileSystemProbe(HostCommandRunner host, DiskContentType content, ProgressMonitor progress) {
+record DamagedFileSystemProbe(
+    HostCommandRunner host, DiskContentType content, ProgressMonitor progress) {
   /// `xfs_repair` tries the usual locations first and then scans the entire device, which is wasted
   /// on raw data.
   private static final Duration XFS_SEARCH_TIMEOUT = Duration.ofSeconds(30);
@@ -41,7 +42,8 @@ record DamagedFileSystemProbe(HostCommandRunner host, DiskContentType content, P
 
   /// Unlike `blkid`, `wipefs` looks for a GPT without its protective MBR.
   private boolean hasBackupGpt() throws StorageSystemException {
-    return output(LvmPlanStep.SHORT_TIMEOUT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
+    return output(
+            LvmPlanStep.SHORT_TIMEOUT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
         .lines()
         .anyMatch(type -> type.strip().equals("gpt"));
   }

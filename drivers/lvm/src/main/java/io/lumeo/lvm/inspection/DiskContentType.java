@@ -36,7 +36,8 @@ public record DiskContentType(
       all.add(new DiskContentType(device, partition, probe.type(), writable));
     }
     return all.isEmpty()
-        ? List.of(new DiskContentType(device, null, "an empty or unreadable partition table", writable))
+        ? List.of(
+            new DiskContentType(device, null, "an empty or unreadable partition table", writable))
         : all;
   }
 

@@ -62,7 +62,8 @@ public final class FileSystemContentVerifier {
   ///
   /// @throws StorageSystemException if a command cannot be run, the target directory is not
   ///   absolute, or the inspection is cancelled
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request) throws StorageSystemException {
+  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request)
+      throws StorageSystemException {
     for (var content : contents) {
       if (request.checkFileSystem()) {
         beginStep("check the file system");
@@ -86,7 +87,8 @@ public final class FileSystemContentVerifier {
     return inspection;
   }
 
-  private void open(DiskContentType content, SnapshotInspectionRequest request) throws StorageSystemException {
+  private void open(DiskContentType content, SnapshotInspectionRequest request)
+      throws StorageSystemException {
     if (!content.isSupported()) {
       if (content.mayHoldFiles()) {
         unreadable.put(content, content.unsupportedReason());
@@ -159,7 +161,8 @@ public final class FileSystemContentVerifier {
     }
   }
 
-  private void copyOut(String path, SnapshotInspectionRequest request) throws StorageSystemException {
+  private void copyOut(String path, SnapshotInspectionRequest request)
+      throws StorageSystemException {
     var check = "copy " + HumanFormat.sanitize(path);
     beginStep(check);
     var download = request.downloadTo();

@@ -22,7 +22,8 @@ public record DeviceNameResolver(HostCommandRunner host, List<String> names) {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
-            HostCommand.of(LvmCommandBuilder.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
+            HostCommand.of(
+                    LvmCommandBuilder.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
                 .withTimeout(DEADLINE));
     return new DeviceNameResolver(
         host,

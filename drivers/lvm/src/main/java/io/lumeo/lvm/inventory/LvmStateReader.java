@@ -170,8 +170,7 @@ public final class LvmStateReader {
   /// @throws StorageSystemException if `dmsetup` fails
   public List<UsageSample> usage(LvmHostState known) throws StorageSystemException {
     var statuses =
-        new DmStatusReader(host.prefetch(List.of(DmStatusReader.COMMAND)))
-            .read(known.report());
+        new DmStatusReader(host.prefetch(List.of(DmStatusReader.COMMAND))).read(known.report());
     return known
         .report()
         .volumes()

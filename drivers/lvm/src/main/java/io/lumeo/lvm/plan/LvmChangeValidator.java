@@ -281,7 +281,8 @@ public final class LvmChangeValidator {
   /// A volume with the allocation policy `contiguous` can only use the free extents directly after
   /// it.
   static void checkContiguousSpace(
-      LvmPlanContext context, LogicalVolumeRow volume, LvmExtentRequirement demand) throws OutOfSpace {
+      LvmPlanContext context, LogicalVolumeRow volume, LvmExtentRequirement demand)
+      throws OutOfSpace {
     boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
     var adjacentFree = isContiguous ? context.freeExtentsAfter(volume) : OptionalLong.empty();
     if (adjacentFree.isPresent() && demand.physicalExtents() > adjacentFree.getAsLong()) {
@@ -557,7 +558,8 @@ public final class LvmChangeValidator {
 
   // --- file systems
 
-  static void requireTool(LvmPlanInputs inputs, String tool, String packageName) throws Unsupported {
+  static void requireTool(LvmPlanInputs inputs, String tool, String packageName)
+      throws Unsupported {
     if (inputs.missingTools().contains(tool)) {
       throw new Unsupported(
           "%s is not installed on the host; install %s first".formatted(tool, packageName));

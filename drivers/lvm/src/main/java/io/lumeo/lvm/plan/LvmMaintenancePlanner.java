@@ -61,7 +61,8 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     for (var device : grown) {
       // The exit status covers every volume group of the host, so success is judged by the size.
       var larger =
-          new PlanStepCondition.DeviceLarger(context.groupUuid(), device.path(), device.sizeBytes());
+          new PlanStepCondition.DeviceLarger(
+              context.groupUuid(), device.path(), device.sizeBytes());
       builder
           .step(
               LvmPlanStep.of(

@@ -59,7 +59,10 @@ public record LvmPlanStep(
 
   /// A step on an existing volume. Commands take names, so it must still have its name.
   static LvmPlanStep on(
-      LogicalVolumeRow volume, String title, List<String> arguments, PlanStepCondition postcondition) {
+      LogicalVolumeRow volume,
+      String title,
+      List<String> arguments,
+      PlanStepCondition postcondition) {
     return of(title, arguments, postcondition)
         .withPreconditions(new PlanStepCondition.Named(volume.uuid(), volume.name()));
   }

@@ -194,7 +194,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  ExecutablePlan<LvmPlanStep> extendStore(ExtendSnapshotStore change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendStore(ExtendSnapshotStore change)
+      throws StorageSystemException {
     var snapshot = context.volume(change.snapshot());
     LvmChangeValidator.requireVisible(snapshot);
     if (!snapshot.isClassicSnapshot()) {

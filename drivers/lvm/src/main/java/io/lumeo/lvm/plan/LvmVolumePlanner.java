@@ -36,8 +36,8 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         : createThin(change, extents, tags);
   }
 
-  private ExecutablePlan<LvmPlanStep> createThick(CreateVolume change, long extents, Set<String> tags)
-      throws StorageSystemException {
+  private ExecutablePlan<LvmPlanStep> createThick(
+      CreateVolume change, long extents, Set<String> tags) throws StorageSystemException {
     context.checkFreeSpace(extents, List.of());
     // -y wipes stale signatures in the allocated space without prompting.
     var arguments =
@@ -50,8 +50,8 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private ExecutablePlan<LvmPlanStep> createThin(CreateVolume change, long extents, Set<String> tags)
-      throws StorageSystemException {
+  private ExecutablePlan<LvmPlanStep> createThin(
+      CreateVolume change, long extents, Set<String> tags) throws StorageSystemException {
     var pool = context.volume(change.pool());
     LvmChangeValidator.requireThinPool(pool);
     LvmChangeValidator.checkPoolAcceptsVolume(context, pool);
@@ -85,7 +85,9 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       PlanStepCondition.CreatedVolumeKind kind,
       List<String> arguments) {
     return LvmPlanStep.of(
-            title, LvmCommandBuilder.of("lvcreate", arguments), context.createdCondition(name, kind))
+            title,
+            LvmCommandBuilder.of("lvcreate", arguments),
+            context.createdCondition(name, kind))
         .withPreconditions(new PlanStepCondition.NameFree(context.groupUuid(), name))
         .withUndo(LvmCommandBuilder.of("lvremove", "-y", context.qualify(name)));
   }
@@ -171,7 +173,8 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
   private static LvmPlanStep awaitMerge(LogicalVolumeRow volume, LogicalVolumeRow snapshot) {
     return LvmPlanStep.of(
             "wait until %s is merged".formatted(snapshot.fullName()),
-            LvmCommandBuilder.of("lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
+            LvmCommandBuilder.of(
+                "lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
             new PlanStepCondition.Absent(snapshot.uuid(), snapshot.fullName()))
         .withTimeout(LvmPlanStep.LONG_TIMEOUT);
   }

@@ -103,7 +103,8 @@ public sealed interface PlanStepCondition {
       implements PlanStepCondition {}
 
   /// The volume has exactly these tags, so no hold was added.
-  record TaggedOnly(String volume, String name, SortedSet<String> tags) implements PlanStepCondition {}
+  record TaggedOnly(String volume, String name, SortedSet<String> tags)
+      implements PlanStepCondition {}
 
   record Active(String volume, String name, boolean active) implements PlanStepCondition {}
 

@@ -141,7 +141,9 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                     "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
                     LvmCommandBuilder.of("lvrename", context.groupName(), snapshot.name(), merging),
                     new PlanStepCondition.Named(snapshot.uuid(), merging))
-                .withUndo(LvmCommandBuilder.of("lvrename", context.groupName(), merging, snapshot.name())))
+                .withUndo(
+                    LvmCommandBuilder.of(
+                        "lvrename", context.groupName(), merging, snapshot.name())))
         .step(replacementStep(snapshot, merging, snapshot.name(), snapshot.active()))
         .expect("%s is kept as an identical new snapshot", snapshot.fullName());
     return merging;

@@ -57,8 +57,8 @@ record SnapshotCopyPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  private ExecutablePlan<LvmPlanStep> beginIncremental(BeginCopy change, NameAndTags copy, String uuid)
-      throws StorageSystemException {
+  private ExecutablePlan<LvmPlanStep> beginIncremental(
+      BeginCopy change, NameAndTags copy, String uuid) throws StorageSystemException {
     var base = context.volume(uuid);
     LvmChangeValidator.requireVisible(base);
     LvmChangeValidator.requireStable(base);

@@ -241,7 +241,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .orElse(new LogicalVolumeRow(pool.row(), List.of()));
   }
 
-  ExecutablePlan<LvmPlanStep> extendMetadata(ExtendPoolMetadata change) throws StorageSystemException {
+  ExecutablePlan<LvmPlanStep> extendMetadata(ExtendPoolMetadata change)
+      throws StorageSystemException {
     var pool = pool(change.pool());
     LvmChangeValidator.requireExtendableMetadata(context.host(), pool);
     LvmChangeValidator.requireNoShrink(
@@ -477,8 +478,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private static LvmPlanStep writeProfile(String directory, String name, @Nullable AutoExtendRule rule)
-      throws Refused {
+  private static LvmPlanStep writeProfile(
+      String directory, String name, @Nullable AutoExtendRule rule) throws Refused {
     LvmNameValidator.checkFile(name);
     var file = directory + "/" + name + ".profile";
     var text =

@@ -125,7 +125,8 @@ public record VolumeGroupBackup(
       var stripes = values.getOrDefault(segment + "stripes", "").split(",", -1);
       for (int i = 0; i + 1 < stripes.length; i += 2) {
         var device = group + "/physical_volumes/" + stripes[i] + "/id";
-        areas.add(LvmSegmentLocationFormatter.area(values.getOrDefault(device, "?"), stripes[i + 1]));
+        areas.add(
+            LvmSegmentLocationFormatter.area(values.getOrDefault(device, "?"), stripes[i + 1]));
       }
       locations.add(
           LvmSegmentLocationFormatter.segment(

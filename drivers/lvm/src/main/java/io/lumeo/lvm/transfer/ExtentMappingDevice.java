@@ -178,7 +178,8 @@ final class ExtentMappingDevice implements VolumeRangeChannel {
   public byte[] digest() throws StorageSystemException {
     closeStreams();
     var checksum =
-        host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(LvmPlanStep.LONG_TIMEOUT));
+        host.expectSuccess(
+            HostCommand.of("sha256sum", device()).withTimeout(LvmPlanStep.LONG_TIMEOUT));
     return HexFormat.of().parseHex(checksum.split(" ", 2)[0]);
   }
 

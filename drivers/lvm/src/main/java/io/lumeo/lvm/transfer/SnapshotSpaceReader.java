@@ -73,7 +73,8 @@ public record SnapshotSpaceReader(
           deltas = ending.isPresent() ? deltas : 0;
         }
         spaces.add(
-            new ReclaimableSnapshotSpace(snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
+            new ReclaimableSnapshotSpace(
+                snapshot.uuid(), exclusive, Math.max(exclusive, ending.orElse(0L))));
       }
     }
     return spaces;

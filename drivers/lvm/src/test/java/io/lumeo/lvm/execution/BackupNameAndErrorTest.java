@@ -23,7 +23,8 @@ class BackupNameAndErrorTest {
   @Test
   void backupNamesRoundTrip() {
     var name =
-        new LvmMetadataBackupName("vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
+        new LvmMetadataBackupName(
+            "vg-1.x", 12, "extend-volume", PlanId.generate(NOW, new Random(1)));
     assertThat(name.fileName()).startsWith("vg-1.x.00000012.extend-volume.").endsWith(".vg");
     assertThat(LvmMetadataBackupName.parse(name.fileName())).contains(name);
     assertThat(LvmMetadataBackupName.parse("notes.txt")).isEmpty();
@@ -38,7 +39,8 @@ class BackupNameAndErrorTest {
       var age = Duration.ofHours(random.nextInt(24 * 60));
       var id = PlanId.generate(NOW.minus(age), random);
       names.add(
-          new LvmMetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id).fileName());
+          new LvmMetadataBackupName(random.nextBoolean() ? "vg" : "vg2", i, "trash", id)
+              .fileName());
     }
     names.add("mine.vg");
     var expired = LvmMetadataBackupName.expired(names, "vg", kept, days, NOW);

@@ -91,9 +91,12 @@ class LvmInventoryIT {
           host, LvmErrorClassifier.NO_SPACE_FOR_NEW, "lvcreate", "-l", "9999", "-n", "no", "main");
       expectComplaint(host, LvmErrorClassifier.NO_SPACE, "lvextend", "-l", "9999", "main/grown");
       expectComplaint(host, LvmErrorClassifier.NOT_LARGER, "lvextend", "-l", "1", "main/grown");
-      expectComplaint(host, LvmErrorClassifier.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
-      expectComplaint(host, LvmErrorClassifier.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
-      expectComplaint(host, LvmErrorClassifier.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
+      expectComplaint(
+          host, LvmErrorClassifier.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
+      expectComplaint(
+          host, LvmErrorClassifier.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
+      expectComplaint(
+          host, LvmErrorClassifier.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
       expectComplaint(host, LvmErrorClassifier.NOT_FOUND, "lvremove", "main/none");
       expectComplaint(host, LvmErrorClassifier.NOT_FOUND, "lvchange", "-ay", "none/none");
       expectComplaint(host, LvmErrorClassifier.IN_USE, "lvremove", "-y", "main/files");
@@ -101,8 +104,8 @@ class LvmInventoryIT {
     }
   }
 
-  private static void expectComplaint(CommandRunner host, LvmErrorClassifier complaint, String... command)
-      throws Exception {
+  private static void expectComplaint(
+      CommandRunner host, LvmErrorClassifier complaint, String... command) throws Exception {
     var line = LvmCommandBuilder.of(command[0], List.of(command).subList(1, command.length));
     var result = host.run(HostCommand.of(line));
     assertThat(result.exitCode()).as(result.toString()).isEqualTo(5);

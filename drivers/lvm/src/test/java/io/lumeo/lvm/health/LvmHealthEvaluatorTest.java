@@ -2,9 +2,9 @@ package io.lumeo.lvm.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.lvm.inventory.LvmHostState;
 import io.lumeo.lvm.inventory.LvmInventoryMapper;
-import io.lumeo.lvm.inventory.LvmConfValues;
 import io.lumeo.lvm.report.DmStatusParser;
 import io.lumeo.lvm.report.DmTargetStatus;
 import io.lumeo.lvm.report.LogicalVolumeAttributes;

@@ -32,7 +32,8 @@ class JournalTest {
   private static final Change CHANGE =
       new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
 
-  private static final List<PlanStepCondition> CONDITIONS = RecordSamples.of(PlanStepCondition.class);
+  private static final List<PlanStepCondition> CONDITIONS =
+      RecordSamples.of(PlanStepCondition.class);
 
   @Test
   void everyConditionHasADescription() {

@@ -5,11 +5,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeDiffVisitor;
 import io.lumeo.persistentdata.BTreeValueType;
-import io.lumeo.persistentdata.MetadataBlockChecksum;
-import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.persistentdata.KeyRange;
+import io.lumeo.persistentdata.MetadataBlockChecksum;
+import io.lumeo.persistentdata.MetadataBlockKind;
 import io.lumeo.persistentdata.SealedTransaction;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.persistentdata.TransactionManager;
@@ -294,7 +294,8 @@ public final class PoolMetadata {
   ///
   /// @param displaced as for [#rollBack]
   /// @throws StorageException.NotFound if the device does not exist
-  public long blocksToRollBack(ThinDeviceId target, @Nullable ThinDeviceId displaced) throws IOException {
+  public long blocksToRollBack(ThinDeviceId target, @Nullable ThinDeviceId displaced)
+      throws IOException {
     var estimator = estimator();
     return displaced == null
         ? blocksForUpdate() + estimator.toDelete(mappedBlocks(target))
@@ -944,7 +945,8 @@ public final class PoolMetadata {
     if (heldRoot == 0) {
       throw new StorageException.NotFound("the pool has no metadata snapshot to release");
     }
-    var held = Superblock.read(transaction.read(heldRoot, MetadataBlockKind.SUPERBLOCK), heldRoot, false);
+    var held =
+        Superblock.read(transaction.read(heldRoot, MetadataBlockKind.SUPERBLOCK), heldRoot, false);
     begin();
     topLevel.delete(held.mappingRoot());
     details.delete(held.detailsRoot());

@@ -266,7 +266,8 @@ final class MetadataRootFinder {
 
   /// Counts the devices that are missing, unexpected, or of a different size than the last commit
   /// recorded.
-  private static long conflicts(Map<ThinDeviceId, SubtreeSummary> devices, CommitEvidence evidence) {
+  private static long conflicts(
+      Map<ThinDeviceId, SubtreeSummary> devices, CommitEvidence evidence) {
     var recorded = evidence.details();
     var expected = recorded == null ? evidence.named() : recorded.keySet();
     long conflicts = expected.stream().filter(id -> !devices.containsKey(id)).count();

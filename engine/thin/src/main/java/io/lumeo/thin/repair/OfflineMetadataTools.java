@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
-/// throws [StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair and
-/// restore.
+/// throws [StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair
+/// and restore.
 public final class OfflineMetadataTools {
   private OfflineMetadataTools() {}
 
@@ -40,8 +40,8 @@ public final class OfflineMetadataTools {
   ///
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if an I/O error occurs or the check is canceled
-  public static PoolMetadataCheckReport clearNeedsCheck(PoolFiles files, PoolProgressMonitor progress)
-      throws IOException {
+  public static PoolMetadataCheckReport clearNeedsCheck(
+      PoolFiles files, PoolProgressMonitor progress) throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       device.lockExclusively();
       var found = new PoolMetadataChecker(device, progress).run();

@@ -32,7 +32,8 @@ final class PoolMetadataBuilder {
   private long topLevelRoot;
   private long nodesWritten;
 
-  PoolMetadataBuilder(BlockDevice device, int dataBlockSectors, long dataBlocks) throws IOException {
+  PoolMetadataBuilder(BlockDevice device, int dataBlockSectors, long dataBlocks)
+      throws IOException {
     this.dataBlockSectors = dataBlockSectors;
     transaction = TransactionManager.create(device, PoolMetadata.usableBlocks(device), CACHE_BYTES);
     dataMap = DiskSpaceMap.create(transaction, dataBlocks);

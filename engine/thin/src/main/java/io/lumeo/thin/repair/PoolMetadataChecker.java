@@ -193,7 +193,8 @@ final class PoolMetadataChecker {
     }
     addReference(held);
     try {
-      var superblock = Superblock.read(transaction.read(held, MetadataBlockKind.SUPERBLOCK), held, false);
+      var superblock =
+          Superblock.read(transaction.read(held, MetadataBlockKind.SUPERBLOCK), held, false);
       checkTrees(transaction, superblock, "metadata snapshot: ");
     } catch (StorageException.Damaged | StorageException.Unsupported e) {
       scanComplete = false;

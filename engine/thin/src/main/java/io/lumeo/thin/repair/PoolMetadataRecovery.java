@@ -64,14 +64,14 @@ public final class PoolMetadataRecovery implements Closeable {
 
   /// Builds new metadata from the readable parts of the old.
   ///
-  /// @param root the block of the [candidate][PoolMetadataRecoveryReport.RootCandidate] to use; 0 for
-  ///   the best
+  /// @param root the block of the [candidate][PoolMetadataRecoveryReport.RootCandidate] to use; 0
+  ///   for the best
   /// @param dataBlockBytes required if neither the superblock nor the catalog has it; otherwise 0
   /// @throws StorageException.Busy if the pool is open
   /// @throws StorageException.AlreadyExists if the files saved by an earlier repair still exist
   /// @throws StorageException.Damaged if no root is found
-  public PoolMetadataRecoveryReport repair(long root, long dataBlockBytes, PoolProgressMonitor progress)
-      throws IOException {
+  public PoolMetadataRecoveryReport repair(
+      long root, long dataBlockBytes, PoolProgressMonitor progress) throws IOException {
     var source = lock(files.metadata(), FileDevice.AccessMode.READ_ONLY);
     var kept = backupPath(".damaged");
     var data = lock(files.data(), FileDevice.AccessMode.READ_ONLY);

@@ -223,7 +223,8 @@ final class PoolMetadataRepairer {
 
   /// Writes the devices that were found, and returns their losses.
   RepairLossCollector writeTo(BlockDevice target) throws IOException {
-    var builder = new PoolMetadataBuilder(target, DataBlockSize.sectorsOf(dataBlockBytes), dataBlocks);
+    var builder =
+        new PoolMetadataBuilder(target, DataBlockSize.sectorsOf(dataBlockBytes), dataBlocks);
     toCopy = recorded.values().stream().mapToLong(ThinDeviceDetails::mappedBlocks).sum();
     var devices = new TreeMap<ThinDeviceId, ThinDeviceDetails>();
     for (var root : roots.entrySet()) {

@@ -102,7 +102,8 @@ final class PoolMetadataRestorer {
     }
   }
 
-  private BTreeLoader.Level readMappings(PoolMetadataBuilder builder, String end) throws IOException {
+  private BTreeLoader.Level readMappings(PoolMetadataBuilder builder, String end)
+      throws IOException {
     var leaves = builder.leaves();
     nextBlock = 0;
     for (var tag = dump.next(); !tag.equals(end); tag = dump.next()) {
@@ -120,7 +121,11 @@ final class PoolMetadataRestorer {
   }
 
   private void readRun(
-      PoolMetadataBuilder builder, BTreeLoader.Level leaves, String origin, String data, long length)
+      PoolMetadataBuilder builder,
+      BTreeLoader.Level leaves,
+      String origin,
+      String data,
+      long length)
       throws IOException {
     long virtualBlock = dump.number(origin, Long.MAX_VALUE - length);
     long mapping =

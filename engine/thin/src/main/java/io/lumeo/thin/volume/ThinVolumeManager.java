@@ -13,12 +13,12 @@ import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceDetails;
-import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.PoolMetadata;
-import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import io.lumeo.thin.repair.OfflineMetadataTools;
+import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -553,7 +553,8 @@ public final class ThinVolumeManager implements Closeable {
   /// @throws StorageException.NotFound if the origin does not exist
   /// @throws StorageException.AlreadyExists if the name is taken
   public ThinVolume createClone(
-      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes) throws IOException {
+      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
+      throws IOException {
     return creator.createClone(name, origin, tags, quotaBytes);
   }
 

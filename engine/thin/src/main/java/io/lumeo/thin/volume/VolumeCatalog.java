@@ -64,8 +64,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Opening writes nothing; the first change repairs the file.
 ///
-/// The last line may be `closed` with a [PoolShutdownRecord]. It is not part of the journal: the next
-/// change or commit truncates it.
+/// The last line may be `closed` with a [PoolShutdownRecord]. It is not part of the journal: the
+/// next change or commit truncates it.
 ///
 /// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and
 /// [#uuid(ThinVolume)] are called without its lock.
@@ -311,7 +311,8 @@ public final class VolumeCatalog implements Closeable {
         remove(id);
       }
       case SHUTDOWN_RECORD -> shutdownRecord = parseShutdownRecord(fields(record, space));
-      case "delete" -> deletions.add(new ThinDeviceId(Integer.parseInt(record.substring(space + 1))));
+      case "delete" ->
+          deletions.add(new ThinDeviceId(Integer.parseInt(record.substring(space + 1))));
       case "rollback" -> {
         var fields = fields(record, space);
         apply(new PendingRollback(entry(fields), Integer.parseInt(required(fields, "at"))));

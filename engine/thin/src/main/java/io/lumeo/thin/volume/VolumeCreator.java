@@ -140,7 +140,8 @@ final class VolumeCreator {
     }
   }
 
-  ThinVolume createClone(String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
+  ThinVolume createClone(
+      String name, ThinDeviceId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
     VolumeValidator.checkQuota(quotaBytes);
     var request = new ThinVolumeManager.SnapshotRequest(name, origin, tags);

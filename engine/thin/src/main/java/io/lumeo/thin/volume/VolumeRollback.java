@@ -58,7 +58,10 @@ final class VolumeRollback {
   /// Keeps the size and external origin consistent with the content across a power failure: the
   /// metadata shows which of the two entries applies.
   private void rollBackContent(
-      ThinVolume target, ThinVolume after, ThinDeviceId source, @Nullable BlockDevice externalOrigin)
+      ThinVolume target,
+      ThinVolume after,
+      ThinDeviceId source,
+      @Nullable BlockDevice externalOrigin)
       throws IOException {
     if (registry.isIntact()) { // otherwise the pool rejects the rollback
       int tick = Math.toIntExact(pool.status().snapshotTime() + 1);

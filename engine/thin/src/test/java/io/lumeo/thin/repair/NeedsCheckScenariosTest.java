@@ -127,8 +127,10 @@ class NeedsCheckScenariosTest {
     device.flush();
     scenario.metadata.inject(once(Operation.FLUSH, _ -> true));
 
-    assertThatThrownBy(
-            () -> scenario.pool().rollBack(new ThinDeviceId(0), new ThinDeviceId(1), null, 4 * BLOCK, null))
+    assertThatThrownBy(() ->
+            scenario
+                .pool()
+                .rollBack(new ThinDeviceId(0), new ThinDeviceId(1), null, 4 * BLOCK, null))
         .isInstanceOf(DiskFailureException.class);
 
     assertThat(device.sizeBytes()).isEqualTo(8 * BLOCK);

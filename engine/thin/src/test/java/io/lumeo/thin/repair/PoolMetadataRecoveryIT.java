@@ -568,8 +568,8 @@ class PoolMetadataRecoveryIT {
     }
   }
 
-  private PoolMetadataRecoveryReport installed(PoolMetadataRecovery recovery, PoolMetadataRecoveryReport report)
-      throws IOException {
+  private PoolMetadataRecoveryReport installed(
+      PoolMetadataRecovery recovery, PoolMetadataRecoveryReport report) throws IOException {
     recovery.install(PoolProgressMonitor.NONE);
     ThinTools.expectClean(files.metadata());
     return report;

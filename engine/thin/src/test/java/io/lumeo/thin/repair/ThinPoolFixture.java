@@ -117,7 +117,8 @@ public final class ThinPoolFixture implements AutoCloseable {
   }
 
   public static void checkConsistent(BlockDevice metadata) throws IOException {
-    assertThat(new PoolMetadataChecker(metadata, PoolProgressMonitor.NONE).run().problems()).isEmpty();
+    assertThat(new PoolMetadataChecker(metadata, PoolProgressMonitor.NONE).run().problems())
+        .isEmpty();
   }
 
   /// Closes the pool, and checks that it is consistent and reopens.

@@ -15,8 +15,8 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.SnapshotClockTest;
-import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinDeviceId;
+import io.lumeo.thin.ThinDeviceUsage;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.BlockMapping;
 import java.io.IOException;
@@ -798,7 +798,9 @@ class ThinVolumeManagerTest {
             List.of(
                 new ThinVolumeManager.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
                 new ThinVolumeManager.SnapshotRequest("b", volumes.get("v").id(), Set.of())));
-    assertThat(made).extracting(ThinVolume::id).containsExactly(new ThinDeviceId(0), new ThinDeviceId(2));
+    assertThat(made)
+        .extracting(ThinVolume::id)
+        .containsExactly(new ThinDeviceId(0), new ThinDeviceId(2));
   }
 
   // The pool

@@ -162,7 +162,8 @@ class VolumeCatalogTest {
     for (int length = 0; length <= whole.length; length++) {
       Files.write(file, Arrays.copyOf(whole, length));
       var before = states.floorEntry((long) length);
-      Map<ThinDeviceId, VolumeCatalog.Entry> expected = before == null ? Map.of() : before.getValue();
+      Map<ThinDeviceId, VolumeCatalog.Entry> expected =
+          before == null ? Map.of() : before.getValue();
       try (var catalog = open()) {
         assertThat(content(catalog)).as("cut at %d", length).isEqualTo(expected);
         catalog.put(List.of(added));

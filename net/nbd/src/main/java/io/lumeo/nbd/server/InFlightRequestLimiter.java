@@ -18,7 +18,8 @@ final class InFlightRequestLimiter {
 
   /// @param budget the server-wide memory budget
   /// @param payloads the part of it available for write payloads
-  InFlightRequestLimiter(int maxRequests, long maxBytes, RequestMemoryBudget budget, RequestMemoryBudget payloads) {
+  InFlightRequestLimiter(
+      int maxRequests, long maxBytes, RequestMemoryBudget budget, RequestMemoryBudget payloads) {
     this.maxRequests = maxRequests;
     this.maxBytes = maxBytes;
     this.budget = budget;

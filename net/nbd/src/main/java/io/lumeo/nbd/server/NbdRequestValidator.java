@@ -55,7 +55,8 @@ final class NbdRequestValidator {
 
   /// FAST_ZERO must fail immediately if zeroing would be no faster than writing. Punching is always
   /// faster; allocating zeroes may not be.
-  private @Nullable NbdRequestRejection validateWriteZeroes(int flags, long offset, long lengthBytes) {
+  private @Nullable NbdRequestRejection validateWriteZeroes(
+      int flags, long offset, long lengthBytes) {
     int slow = NbdProtocol.CMD_FLAG_FAST_ZERO | NbdProtocol.CMD_FLAG_NO_HOLE;
     if ((flags & slow) == slow) {
       return new NbdRequestRejection(NbdError.ENOTSUP, "FAST_ZERO is not supported with NO_HOLE");

@@ -103,7 +103,8 @@ public final class ChangeRecorder {
   /// Opens an agent's recorder.
   ///
   /// @throws StateDatabaseException if a newer version wrote the state file
-  public static ChangeRecorder open(AuditLog audit, StateDatabase database) throws StateDatabaseException {
+  public static ChangeRecorder open(AuditLog audit, StateDatabase database)
+      throws StateDatabaseException {
     database.migrate(COMPONENT, SCRIPTS);
     return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
   }

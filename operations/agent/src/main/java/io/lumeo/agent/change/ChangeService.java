@@ -486,7 +486,8 @@ public final class ChangeService {
     } catch (RuntimeException bug) {
       // The next poll shows what the driver did.
       result =
-          new JobActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true);
+          new JobActionResult.Failed(
+              "%s ended unexpectedly: %s".formatted(system.name(), bug), true);
       thrown = bug;
     }
     return new Execution(

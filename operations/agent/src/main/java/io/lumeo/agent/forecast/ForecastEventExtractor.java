@@ -69,7 +69,8 @@ final class ForecastEventExtractor {
   /// The objects whose usage changed: the target and its pools. Extensions are a group's normal
   /// growth, not events. A deleted target counts for every pool of its host; a series without the
   /// step is not adjusted.
-  private static Set<String> affected(AuditEntry entry, UsageJumpEvent.Kind kind, Inventory inventory) {
+  private static Set<String> affected(
+      AuditEntry entry, UsageJumpEvent.Kind kind, Inventory inventory) {
     var uuids = new HashSet<>(entry.targets());
     if (kind == UsageJumpEvent.Kind.EXTENSION) {
       return uuids;

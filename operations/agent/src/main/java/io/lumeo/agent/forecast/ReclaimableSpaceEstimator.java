@@ -21,7 +21,8 @@ import java.util.stream.Collectors;
 /// Estimates the space that deleting snapshots would free in a pool. Pure.
 ///
 /// @param spaces what each thin snapshot holds alone, by its uuid
-record ReclaimableSpaceEstimator(Inventory inventory, Map<String, ReclaimableSnapshotSpace> spaces) {
+record ReclaimableSpaceEstimator(
+    Inventory inventory, Map<String, ReclaimableSnapshotSpace> spaces) {
   /// The newest of each volume are not offered.
   private static final int KEPT = 2;
 

@@ -85,7 +85,8 @@ public record WhatIfScenarioEvaluator(
         .collect(Collectors.toSet());
   }
 
-  private static RetentionPolicy with(RetentionPolicy rules, RetentionCalendarPeriod bucket, int count) {
+  private static RetentionPolicy with(
+      RetentionPolicy rules, RetentionCalendarPeriod bucket, int count) {
     var buckets = new HashMap<>(rules.buckets());
     buckets.remove(bucket);
     if (count > 0) {

@@ -1,7 +1,7 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotHookRunner;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.common.ProgressMonitor;
@@ -276,7 +276,8 @@ public final class MigrationCutover {
   }
 
   /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
-  private Volume lastSnapshot(SnapshotCopyTarget targetState, String copy) throws StorageSystemException {
+  private Volume lastSnapshot(SnapshotCopyTarget targetState, String copy)
+      throws StorageSystemException {
     var copied =
         targetState
             .inventory()

@@ -1,9 +1,9 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageSystemException;
 import java.time.Instant;

@@ -1,22 +1,22 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.agent.change.ChangeService;
-import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.ReplicationBacklog;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.RemedyAction;
@@ -116,7 +116,8 @@ public record MigrationRun(
   /// @return the last copy, with the total bytes transferred
   /// @throws StorageSystemException if a snapshot or transfer fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotCopyResult catchUp(ProgressMonitor progress) throws StorageSystemException, IOException {
+  public SnapshotCopyResult catchUp(ProgressMonitor progress)
+      throws StorageSystemException, IOException {
     long resumed = 0;
     var here = readSource();
     var there = readTarget();
@@ -259,7 +260,8 @@ public record MigrationRun(
   Volume snapshot(
       ManagedHost host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageSystemException {
-    var name = new SnapshotCopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
+    var name =
+        new SnapshotCopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change =
         new Change.CreateSnapshot(
             volume.uuid(),

@@ -1,7 +1,7 @@
 package io.lumeo.agent.migration;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.process.TimeSource;

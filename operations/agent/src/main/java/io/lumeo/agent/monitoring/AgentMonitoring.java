@@ -6,9 +6,9 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
-import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
 import io.lumeo.agent.forecast.SizeIncreaseDetector;
@@ -82,8 +82,11 @@ public final class AgentMonitoring implements MonitoringListener {
     configuration = state.configuration();
     var channels =
         new NotificationChannelContext(
-            state.secrets()::read, new NotificationChannelProgramRunner(environment.programs()), state.time());
-    Consumer<NotificationDeliveryAttempt> log = delivery -> recordIfGivenUp(state.audit(), delivery);
+            state.secrets()::read,
+            new NotificationChannelProgramRunner(environment.programs()),
+            state.time());
+    Consumer<NotificationDeliveryAttempt> log =
+        delivery -> recordIfGivenUp(state.audit(), delivery);
     page = new PrometheusMetricsPage();
     clock = state.time();
     samples = TimeSeriesStore.open(database);

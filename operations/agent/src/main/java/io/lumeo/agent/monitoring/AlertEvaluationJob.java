@@ -4,8 +4,8 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.change.PendingAuditedChange;
-import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.AutoExtendRuleSet;
+import io.lumeo.agent.forecast.ForecastJob;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.AlertEngine;
 import io.lumeo.alerts.channel.SecretSource;
@@ -55,7 +55,8 @@ final class AlertEvaluationJob implements PeriodicJob {
       IopsBaselineJob baselines,
       String version) {}
 
-  AlertEvaluationJob(AgentState state, Inputs inputs, AlertEngine alerting, PrometheusMetricsPage page)
+  AlertEvaluationJob(
+      AgentState state, Inputs inputs, AlertEngine alerting, PrometheusMetricsPage page)
       throws StateDatabaseException {
     this.state = state;
     this.inputs = inputs;

@@ -1,8 +1,8 @@
 package io.lumeo.agent.monitoring;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.alerts.channel.DeadMansSwitchPing;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.StateDatabase;
@@ -85,7 +85,8 @@ final class DeadMansSwitchSender {
     }
     if (isEndNew) {
       var reported = run.succeeded() ? failedElsewhere(run, latest).orElse(run) : run;
-      var kind = reported.succeeded() ? DeadMansSwitchPing.Kind.SUCCESS : DeadMansSwitchPing.Kind.FAIL;
+      var kind =
+          reported.succeeded() ? DeadMansSwitchPing.Kind.SUCCESS : DeadMansSwitchPing.Kind.FAIL;
       var detail = reported.end().orElseThrow().detail();
       pinger.accept(
           new DeadMansSwitchPing(policy, kind, now, "%s: %s".formatted(reported.host(), detail)));
@@ -97,7 +98,8 @@ final class DeadMansSwitchSender {
 
   /// All hosts share one address, so one host's success must not clear another's failure for the
   /// same instant.
-  private static Optional<JobRunRecord> failedElsewhere(JobRunRecord run, List<JobRunRecord> latest) {
+  private static Optional<JobRunRecord> failedElsewhere(
+      JobRunRecord run, List<JobRunRecord> latest) {
     return latest.stream()
         .filter(other -> other.scheduledAt().equals(run.scheduledAt()))
         .filter(other -> other.end().isPresent() && !other.succeeded())

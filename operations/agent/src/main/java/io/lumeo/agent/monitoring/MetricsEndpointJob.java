@@ -22,7 +22,8 @@ final class MetricsEndpointJob implements PeriodicJob, AutoCloseable {
   private final Supplier<Configuration> configuration;
   private @Nullable MetricsServer server;
 
-  MetricsEndpointJob(PrometheusMetricsPage page, InstantSource clock, Supplier<Configuration> configuration) {
+  MetricsEndpointJob(
+      PrometheusMetricsPage page, InstantSource clock, Supplier<Configuration> configuration) {
     this.page = page;
     this.clock = clock;
     this.configuration = configuration;

@@ -7,10 +7,10 @@ import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServer;
+import io.lumeo.http.HttpServerExchange;
 import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
-import io.lumeo.http.HttpServerExchange;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,7 +48,8 @@ final class MetricsServer implements AutoCloseable {
   ///
   /// @param port 0 for any that is free
   /// @throws IOException if the port is taken, naming it
-  static MetricsServer open(int port, PrometheusMetricsPage page, InstantSource clock) throws IOException {
+  static MetricsServer open(int port, PrometheusMetricsPage page, InstantSource clock)
+      throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     var opened = new MetricsServer(page, clock);
     try {

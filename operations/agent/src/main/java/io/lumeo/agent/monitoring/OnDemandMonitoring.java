@@ -1,24 +1,24 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.forecast.AutoExtendForecasts;
+import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.agent.forecast.ChangeRateStore;
 import io.lumeo.agent.forecast.ForecastJob;
-import io.lumeo.agent.forecast.AutoExtendForecasts;
 import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.agent.forecast.PolicyChangeDetector;
-import io.lumeo.agent.forecast.CapacityUsage;
-import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.forecast.WhatIfScenario;
+import io.lumeo.agent.forecast.WhatIfScenarioEvaluator;
 import io.lumeo.alerts.AlertNotification;
 import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.AlertStore;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
@@ -95,12 +95,14 @@ public record OnDemandMonitoring(
       HostForecast forecast, Pool pool, WhatIfScenario scenario, Instant now) {
     return inventory(forecast.host())
         .flatMap(inventory ->
-            new WhatIfScenarioEvaluator(configuration, inventory, forecast, now).whatIf(pool, scenario));
+            new WhatIfScenarioEvaluator(configuration, inventory, forecast, now)
+                .whatIf(pool, scenario));
   }
 
   /// Describes how to free space in a pool; empty if no way is known.
   public static Optional<String> relief(HostForecast forecast, Pool pool) {
-    return Optional.ofNullable(forecast.relief().get(pool.uuid())).map(WhatIfScenarioEvaluator::text);
+    return Optional.ofNullable(forecast.relief().get(pool.uuid()))
+        .map(WhatIfScenarioEvaluator::text);
   }
 
   /// The load of a host's volumes relative to their limits; empty unless `lumeo tune layout` has
@@ -204,6 +206,7 @@ public record OnDemandMonitoring(
       CommandRunner programs,
       InstantSource clock) {
     return channel.test(
-        new NotificationChannelContext(secrets::read, new NotificationChannelProgramRunner(programs), clock));
+        new NotificationChannelContext(
+            secrets::read, new NotificationChannelProgramRunner(programs), clock));
   }
 }

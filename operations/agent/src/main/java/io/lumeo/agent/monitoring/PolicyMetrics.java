@@ -2,18 +2,18 @@ package io.lumeo.agent.monitoring;
 
 import static io.lumeo.alerts.metrics.StorageMetrics.seconds;
 
-import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.JobRunRecord;
-import io.lumeo.agent.runs.SnapshotCopyStatus;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -176,7 +176,8 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
       seen.add(
           Metric.POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS.of(labels, seconds(state.lastSuccess())));
     }
-    var failed = runs.lastEnded(RecurringHostJob.snapshot(id), host).filter(run -> !run.succeeded());
+    var failed =
+        runs.lastEnded(RecurringHostJob.snapshot(id), host).filter(run -> !run.succeeded());
     var failure = reason(problems, ProblemCode.SNAPSHOT_RUN_FAILED, id).orElse("");
     seen.add(Metric.POLICY_FAILED.of(labels, failed.isPresent()).because(failure));
     if (state.policy().verification().isPresent()) {
@@ -221,7 +222,8 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
   private Set<String> ids() {
     return policies.stream()
         .flatMap(policy ->
-            Stream.concat(Stream.of(policy.id()), policy.copies().stream().map(SnapshotCopySettings::id)))
+            Stream.concat(
+                Stream.of(policy.id()), policy.copies().stream().map(SnapshotCopySettings::id)))
         .collect(Collectors.toUnmodifiableSet());
   }
 
@@ -231,7 +233,8 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
     return runs.lastEnded(RecurringHostJob.verification(policy), host)
         .flatMap(JobRunRecord::end)
         .map(JobRunRecord.End::result)
-        .filter(result -> result != JobRunRecord.Result.DONE && result != JobRunRecord.Result.REFUSED)
+        .filter(
+            result -> result != JobRunRecord.Result.DONE && result != JobRunRecord.Result.REFUSED)
         .isPresent();
   }
 

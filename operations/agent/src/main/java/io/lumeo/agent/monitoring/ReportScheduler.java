@@ -2,15 +2,15 @@ package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.monitoring.ReportStore.PendingDelivery;
-import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.channel.AlertmanagerChannel;
+import io.lumeo.alerts.channel.Email;
+import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.NotificationChannelContext;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
 import io.lumeo.alerts.channel.NotificationDeliveryException;
-import io.lumeo.alerts.channel.Email;
-import io.lumeo.alerts.channel.NotificationChannel;
 import io.lumeo.alerts.channel.SmtpChannel;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Glob;

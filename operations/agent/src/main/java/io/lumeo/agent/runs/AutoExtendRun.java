@@ -6,8 +6,8 @@ import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
 import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -113,7 +113,8 @@ public final class AutoExtendRun {
   private void run(AutoExtendCandidate item, Inventory inventory)
       throws IOException, InterruptedException {
     var polled = item.decide(now);
-    if (polled instanceof AutoExtendDecision.NoAction || polled instanceof AutoExtendDecision.Delegated) {
+    if (polled instanceof AutoExtendDecision.NoAction
+        || polled instanceof AutoExtendDecision.Delegated) {
       execute(item, polled);
       return;
     }
@@ -213,8 +214,8 @@ public final class AutoExtendRun {
     return result.isSuccess();
   }
 
-  private JobActionResult attempt(AutoExtendCandidate item, String verb, Change change, String reason)
-      throws IOException {
+  private JobActionResult attempt(
+      AutoExtendCandidate item, String verb, Change change, String reason) throws IOException {
     var result = report.add(item.name(), context.attempt(intent(item, verb), change, reason));
     if (result.isSuccess()) {
       backoff.succeeded(item.name());

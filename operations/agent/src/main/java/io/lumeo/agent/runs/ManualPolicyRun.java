@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -24,7 +24,8 @@ public record ManualPolicyRun(int selected, JobRunReport created, JobRunReport d
   /// @throws StorageSystemException if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   /// @throws InterruptedException if the thread is interrupted
-  public static ManualPolicyRun run(JobRunContext context, ResolvedPolicy policy, Inventory inventory)
+  public static ManualPolicyRun run(
+      JobRunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     try (var _ = MigrationLocks.forManualRun(context, policy)) {
       return runLocked(context, policy, inventory);

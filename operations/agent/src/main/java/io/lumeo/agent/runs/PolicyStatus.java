@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
@@ -51,7 +51,9 @@ public record PolicyStatus(
             .max(Comparator.comparing(JobRunRecord::begunAt))
             .map(LastRun::of)
             .orElse(null),
-        hosts.stream().flatMap(host -> SnapshotCopyStatus.of(runs, policy, host).stream()).toList());
+        hosts.stream()
+            .flatMap(host -> SnapshotCopyStatus.of(runs, policy, host).stream())
+            .toList());
   }
 
   /// Up to when all copies are complete; empty if there are none, or one has nothing yet.

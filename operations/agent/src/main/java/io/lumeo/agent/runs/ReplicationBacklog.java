@@ -32,7 +32,11 @@ public record ReplicationBacklog(SortedMap<String, List<Volume>> missing) {
   /// @param here the host that has the snapshots
   /// @param there where the copies are to be
   static ReplicationBacklog of(
-      ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, SnapshotCopyTarget there, Instant now) {
+      ResolvedPolicy policy,
+      ResolvedPolicy copies,
+      Inventory here,
+      SnapshotCopyTarget there,
+      Instant now) {
     var present = present(there);
     // A migration keeps few snapshots, and its first copy may outlast many.
     var partiallyCopied =

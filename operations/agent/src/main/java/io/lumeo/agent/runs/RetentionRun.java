@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.RetentionCandidate;

@@ -1,11 +1,11 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
+import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
@@ -80,7 +80,8 @@ public final class ScheduledMaintenance {
     }
   }
 
-  private Instant verify(ResolvedPolicy policy, SnapshotVerificationSettings settings, Inventory inventory)
+  private Instant verify(
+      ResolvedPolicy policy, SnapshotVerificationSettings settings, Inventory inventory)
       throws StorageSystemException, IOException, InterruptedException {
     var task = RecurringHostJob.verification(policy.id());
     var selected = policy.volumes(context.name(), inventory);
@@ -100,7 +101,9 @@ public final class ScheduledMaintenance {
       // A verification cancelled by shutdown says nothing about any snapshot.
       var isCut = report.result() != JobRunRecord.Result.DONE && context.isStopping();
       context.end(
-          due.run().get(), isCut ? JobRunRecord.Result.INTERRUPTED : report.result(), report.detail());
+          due.run().get(),
+          isCut ? JobRunRecord.Result.INTERRUPTED : report.result(),
+          report.detail());
     }
     return due.next();
   }
@@ -140,7 +143,8 @@ public final class ScheduledMaintenance {
       return Instant.MAX;
     }
     var due =
-        context.beginDue(RecurringHostJob.trim(name), "trim:" + name, settings.timetable().of(name));
+        context.beginDue(
+            RecurringHostJob.trim(name), "trim:" + name, settings.timetable().of(name));
     if (due.run().isPresent()) {
       var trimmed = TrimRun.run(context, settings, volumes);
       context.end(due.run().get(), trimmed.report().result(), trimmed.detail());

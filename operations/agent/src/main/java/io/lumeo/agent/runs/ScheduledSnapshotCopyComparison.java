@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.SnapshotCopySettings;
@@ -25,7 +25,8 @@ import java.util.TreeMap;
 /// runs on the thread of the [SnapshotReplicator], so it never overlaps with a copy.
 ///
 /// @param context of the host that has the snapshots
-record ScheduledSnapshotCopyComparison(JobRunContext context, ResolvedPolicy policy, SnapshotCopySettings settings) {
+record ScheduledSnapshotCopyComparison(
+    JobRunContext context, ResolvedPolicy policy, SnapshotCopySettings settings) {
 
   /// Runs the comparison if it is due.
   ///

@@ -1,20 +1,20 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.SnapshotCopyPreview;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyComparer;
+import io.lumeo.copies.SnapshotCopyPreview;
 import io.lumeo.copies.SnapshotCopyRequest;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -38,7 +38,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   /// A requested copy.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
-  public record Job(ManagedHost from, String name, SnapshotCopyTarget to, SnapshotCopyRequest request) {
+  public record Job(
+      ManagedHost from, String name, SnapshotCopyTarget to, SnapshotCopyRequest request) {
 
     /// Creates a job that copies a snapshot.
     ///

@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunHistory;
-import io.lumeo.configuration.settings.SnapshotCopySettings;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,16 +14,18 @@ import org.jspecify.annotations.Nullable;
 /// @param from the source host
 /// @param begunAt when replication was first attempted
 /// @param upTo the time up to which all required snapshots are replicated; null while any volume
-///     has no copy
+///   has no copy
 public record SnapshotCopyStatus(
     SnapshotCopySettings copies, String from, Instant begunAt, @Nullable Instant upTo) {
 
   /// Returns a policy's replication statuses for one source host.
-  public static List<SnapshotCopyStatus> of(JobRunHistory runs, PolicySettings policy, String host) {
+  public static List<SnapshotCopyStatus> of(
+      JobRunHistory runs, PolicySettings policy, String host) {
     return policy.copies().stream().flatMap(copies -> of(runs, copies, host).stream()).toList();
   }
 
-  private static Optional<SnapshotCopyStatus> of(JobRunHistory runs, SnapshotCopySettings copies, String host) {
+  private static Optional<SnapshotCopyStatus> of(
+      JobRunHistory runs, SnapshotCopySettings copies, String host) {
     var task = RecurringHostJob.copy(copies.id());
     return runs.firstSeen(task, host)
         .map(begunAt ->

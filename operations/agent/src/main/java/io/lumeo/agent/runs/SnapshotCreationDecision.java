@@ -32,7 +32,8 @@ sealed interface SnapshotCreationDecision {
   record Refused(String reason) implements SnapshotCreationDecision {}
 
   /// Purge this snapshot, read the inventory, and decide again.
-  record DeleteFirst(RetentionCandidate snapshot, String reason) implements SnapshotCreationDecision {}
+  record DeleteFirst(RetentionCandidate snapshot, String reason)
+      implements SnapshotCreationDecision {}
 
   /// Decides, and changes nothing.
   ///
@@ -219,8 +220,7 @@ sealed interface SnapshotCreationDecision {
       return settings().storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
     }
 
-    private SnapshotCowSize atMost(
-        SnapshotCowSize sizing, SizeOrPercent maximum, long unitBytes) {
+    private SnapshotCowSize atMost(SnapshotCowSize sizing, SizeOrPercent maximum, long unitBytes) {
       var most = Math.max(unitBytes, maximum.toBytes(volume.sizeBytes()) / unitBytes * unitBytes);
       return sizing.bytes() <= most
           ? sizing

@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.PendingAuditedChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs and records the pre- and post-snapshot hooks of one run on the volumes' host, each with its
 /// deadline.
-public record SnapshotHookRunner(JobRunContext context, ResolvedPolicy policy, Instant scheduledAt) {
+public record SnapshotHookRunner(
+    JobRunContext context, ResolvedPolicy policy, Instant scheduledAt) {
 
   /// Runs the pre-snapshot hooks in order, and stops at the first failure.
   Optional<JobActionResult> before() throws IOException, InterruptedException {
@@ -69,12 +70,14 @@ public record SnapshotHookRunner(JobRunContext context, ResolvedPolicy policy, I
     return run(hook, intent, recordIntent(hook, intent));
   }
 
-  private PendingAuditedChange recordIntent(CommandHook hook, AuditIntent intent) throws IOException {
+  private PendingAuditedChange recordIntent(CommandHook hook, AuditIntent intent)
+      throws IOException {
     return context.state().recorder().recordIntent(intent, "hook " + hook.command().getFirst());
   }
 
   /// @param pending null if the intent could not be recorded
-  private JobActionResult run(CommandHook hook, AuditIntent intent, @Nullable PendingAuditedChange pending)
+  private JobActionResult run(
+      CommandHook hook, AuditIntent intent, @Nullable PendingAuditedChange pending)
       throws IOException, InterruptedException {
     var command =
         HostCommand.of(hook.command())
@@ -107,7 +110,8 @@ public record SnapshotHookRunner(JobRunContext context, ResolvedPolicy policy, I
     return result;
   }
 
-  private static void end(@Nullable PendingAuditedChange pending, AuditEntry outcome) throws IOException {
+  private static void end(@Nullable PendingAuditedChange pending, AuditEntry outcome)
+      throws IOException {
     if (pending != null) {
       pending.end(List.of(outcome));
     }

@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
@@ -81,7 +81,8 @@ public record SnapshotOperations(
       ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var request =
-        new SnapshotInspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
+        new SnapshotInspectionRequest(
+            snapshot.uuid(), false, List.of(), Map.of(), files, directory);
     var description =
         "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
     return copyOut(host, request, description, progress);
@@ -102,7 +103,10 @@ public record SnapshotOperations(
   }
 
   private SnapshotInspectionReport copyOut(
-      ManagedHost host, SnapshotInspectionRequest request, String description, ProgressMonitor progress)
+      ManagedHost host,
+      SnapshotInspectionRequest request,
+      String description,
+      ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
@@ -134,7 +138,8 @@ public record SnapshotOperations(
   /// Releases a hold.
   ///
   /// @throws IOException if it cannot be recorded
-  public JobActionResult release(ManagedHost host, Volume snapshot, String name) throws IOException {
+  public JobActionResult release(ManagedHost host, Volume snapshot, String name)
+      throws IOException {
     return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(VolumeTags.hold(name)), name);
   }
 

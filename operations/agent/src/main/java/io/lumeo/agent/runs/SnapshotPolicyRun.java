@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.AuditIntent;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.PolicyRunKey;

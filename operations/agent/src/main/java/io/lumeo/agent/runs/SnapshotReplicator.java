@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
@@ -11,9 +11,9 @@ import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.process.ThreadLivenessTracker;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.SnapshotCopySettings;
 import io.lumeo.policies.RetentionPlanner;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.ProblemCode;
@@ -202,7 +202,10 @@ public final class SnapshotReplicator {
         reportProblems();
         return Instant.MAX;
       }
-      if (context.history().firstSeen(RecurringHostJob.copy(copies.id()), context.name()).isEmpty()) {
+      if (context
+          .history()
+          .firstSeen(RecurringHostJob.copy(copies.id()), context.name())
+          .isEmpty()) {
         recordProgress(
             Optional.empty()); // otherwise a host that is never reached would raise no alert
       }
@@ -277,7 +280,8 @@ public final class SnapshotReplicator {
     }
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
-    private Instant copyOldest(SnapshotCopyTarget there) throws StorageSystemException, IOException {
+    private Instant copyOldest(SnapshotCopyTarget there)
+        throws StorageSystemException, IOException {
       var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
       var missing = ReplicationBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);

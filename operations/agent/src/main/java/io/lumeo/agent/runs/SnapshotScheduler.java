@@ -3,10 +3,10 @@ package io.lumeo.agent.runs;
 import static io.lumeo.problem.ProblemCode.SNAPSHOT_CLEAN_UP_FAILED;
 import static io.lumeo.problem.ProblemCode.SNAPSHOT_RUN_FAILED;
 
-import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
@@ -174,7 +174,8 @@ public final class SnapshotScheduler {
       var inventory = context.system().basicInventory();
       var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
       released.remove(run); // its pre-snapshot hooks run again
-      var report = new SnapshotPolicyRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
+      var report =
+          new SnapshotPolicyRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
       end(run, report.result(), report.detail());
       return;
     }

@@ -76,7 +76,8 @@ public final class SnapshotVerificationRun {
   ///
   /// @throws StorageSystemException if the host cannot be read
   /// @throws IOException if it cannot be recorded
-  JobRunReport run(ResolvedPolicy policy, SnapshotVerificationSettings settings, Set<String> volumes)
+  JobRunReport run(
+      ResolvedPolicy policy, SnapshotVerificationSettings settings, Set<String> volumes)
       throws StorageSystemException, IOException, InterruptedException {
     var report = new JobRunReport();
     var inventory = context.system().basicInventory();
@@ -217,7 +218,8 @@ public final class SnapshotVerificationRun {
 
   private boolean hasSignature(String uuid) throws StorageSystemException {
     // Any path will do: whether it is there or not, the answer says if something was recognized.
-    var request = new SnapshotInspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
+    var request =
+        new SnapshotInspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
     boolean isNotedHere = context.inspected().add(uuid);
     try {
       return !context.system().inspect(request, progress).recognizedNothing();

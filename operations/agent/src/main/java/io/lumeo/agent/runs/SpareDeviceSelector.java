@@ -96,14 +96,16 @@ final class SpareDeviceSelector {
           new AutoExtendDecision.Grow(from, to, taken, reason + rejection);
       case AutoExtendDecision.Blocked(var missing, var reason, var help) ->
           new AutoExtendDecision.Blocked(missing, reason + rejection, help);
-      case AutoExtendDecision.NoAction _, AutoExtendDecision.AddDevices _, AutoExtendDecision.Delegated _ ->
+      case AutoExtendDecision.NoAction _,
+          AutoExtendDecision.AddDevices _,
+          AutoExtendDecision.Delegated _ ->
           decision;
     };
   }
 
   /// The spare devices of its rule that no group has yet, with their sizes.
-  private List<AutoExtendInputs.SpareDevice> spareDevices(AutoExtendCandidate item, Inventory inventory)
-      throws InterruptedException {
+  private List<AutoExtendInputs.SpareDevice> spareDevices(
+      AutoExtendCandidate item, Inventory inventory) throws InterruptedException {
     var spares = new ArrayList<AutoExtendInputs.SpareDevice>();
     for (var path : item.settings().spareDevices()) {
       if (isFree(inventory, path)) {

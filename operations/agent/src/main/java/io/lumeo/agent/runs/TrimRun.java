@@ -33,7 +33,8 @@ public record TrimRun(JobRunReport report) {
   /// @param volumes their uuids
   /// @throws StorageSystemException if the host cannot be read before
   /// @throws IOException if it cannot be recorded
-  public static TrimRun run(JobRunContext context, TrimSettings settings, Collection<String> volumes)
+  public static TrimRun run(
+      JobRunContext context, TrimSettings settings, Collection<String> volumes)
       throws StorageSystemException, IOException {
     var before = context.system().inventory();
     var report = new JobRunReport();

@@ -14,7 +14,8 @@ public record UpcomingPolicyRun(String policy, Instant scheduled, Instant due, S
 
   /// Returns the runs due after `now`, earliest first. Because of jitter, this may include a run
   /// whose scheduled time has passed.
-  public static List<UpcomingPolicyRun> of(String policy, JobSchedule timetable, Instant now, int count) {
+  public static List<UpcomingPolicyRun> of(
+      String policy, JobSchedule timetable, Instant now, int count) {
     var runs = new ArrayList<UpcomingPolicyRun>();
     for (var at = timetable.newestDue(now); runs.size() < count; ) {
       at = timetable.next(at);

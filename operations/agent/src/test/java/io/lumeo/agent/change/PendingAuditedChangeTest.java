@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditChainStatus;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PendingAuditedChangeTest {
   @Test
-  void onlyChangesOfExitedProcessesAreRecoveredAndOnlyOnce(@TempDir Path directory) throws IOException {
+  void onlyChangesOfExitedProcessesAreRecoveredAndOnlyOnce(@TempDir Path directory)
+      throws IOException {
     var place = new AuditLogLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = StateDatabase.open(directory.resolve("state.db"));
         var audit =

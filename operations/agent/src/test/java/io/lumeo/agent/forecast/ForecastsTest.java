@@ -111,17 +111,23 @@ class ForecastsTest {
     assertThat(date.kind()).isEqualTo(CapacityKind.DATA);
     assertThat(Duration.between(NOW, date.when().likely()))
         .isBetween(Duration.ofDays(48), Duration.ofDays(52));
-    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA).orElseThrow())
+    assertThat(
+            foreseen
+                .timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA)
+                .orElseThrow())
         .isBetween(Duration.ofDays(45), Duration.ofDays(51));
     assertThat(
             foreseen
                 .fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA)
                 .orElseThrow())
         .isBetween(HostFixture.GIB / 26, HostFixture.GIB / 22);
-    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA)).isEmpty();
-    assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA))
+    assertThat(foreseen.timeToFull("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA))
         .isEmpty();
-    assertThat(foreseen.timeToFull("web1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA)).isEmpty();
+    assertThat(
+            foreseen.fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_METADATA))
+        .isEmpty();
+    assertThat(foreseen.timeToFull("web1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA))
+        .isEmpty();
   }
 
   @Test
@@ -232,7 +238,8 @@ class ForecastsTest {
             Map.of(
                 HostFixture.POOL,
                 List.of(
-                    new UsageJumpEvent(NOW.minus(Duration.ofDays(15)), UsageJumpEvent.Kind.NEW_RULES))));
+                    new UsageJumpEvent(
+                        NOW.minus(Duration.ofDays(15)), UsageJumpEvent.Kind.NEW_RULES))));
     assertThat(changes.events(inventory, NOW.minus(Duration.ofDays(7)))).isEmpty();
 
     monitors.onPoll(host.seen(NOW));
@@ -275,7 +282,9 @@ class ForecastsTest {
     assertThat(events.get(HostFixture.POOL))
         .extracting(UsageJumpEvent::kind)
         .containsExactlyInAnyOrder(
-            UsageJumpEvent.Kind.EXTENSION, UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.SNAPSHOT_DELETION);
+            UsageJumpEvent.Kind.EXTENSION,
+            UsageJumpEvent.Kind.TRIM,
+            UsageJumpEvent.Kind.SNAPSHOT_DELETION);
     assertThat(events.get("data-uuid"))
         .extracting(UsageJumpEvent::kind)
         .containsExactly(UsageJumpEvent.Kind.TRIM);
@@ -297,7 +306,8 @@ class ForecastsTest {
     var events = ForecastEventExtractor.of(records, inventory);
     assertThat(events.get(HostFixture.POOL))
         .extracting(UsageJumpEvent::kind)
-        .containsExactly(UsageJumpEvent.Kind.EXTENSION, UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.RESTORE);
+        .containsExactly(
+            UsageJumpEvent.Kind.EXTENSION, UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.RESTORE);
     assertThat(events.get("data-uuid"))
         .extracting(UsageJumpEvent::kind)
         .containsExactly(UsageJumpEvent.Kind.TRIM, UsageJumpEvent.Kind.RESTORE);
@@ -315,7 +325,8 @@ class ForecastsTest {
         .contains(Duration.ofMinutes(15));
     assertThat(foreseen.fillBytesPerHour("db1", HostFixture.POOL, AutoExtendTargetKind.POOL_DATA))
         .hasValue(120 * HostFixture.GIB);
-    assertThat(foreseen.fillBytesPerHour("db1", "gone", AutoExtendTargetKind.FILE_SYSTEM)).isEmpty();
+    assertThat(foreseen.fillBytesPerHour("db1", "gone", AutoExtendTargetKind.FILE_SYSTEM))
+        .isEmpty();
   }
 
   @Test

@@ -106,7 +106,9 @@ class SnapshotSpaceTest {
     assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
     var three = suppositions.whatIf(pool, new WhatIfScenario.DeleteOldest(3)).orElseThrow();
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
-    assertThat(suppositions.whatIf(pool, new WhatIfScenario.Keep("q", RetentionCalendarPeriod.MONTH, 0)))
+    assertThat(
+            suppositions.whatIf(
+                pool, new WhatIfScenario.Keep("q", RetentionCalendarPeriod.MONTH, 0)))
         .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
   }
 

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.common.ProgressMonitor;

@@ -3,9 +3,9 @@ package io.lumeo.agent.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.forecast.CapacityUsage;
 import io.lumeo.alerts.DisplayedHealthStatus;
 import io.lumeo.alerts.LabelMatcher;
@@ -688,7 +688,8 @@ class AgentMonitoringTest {
     }
   }
 
-  private static void ran(MonitoringHarness station, RecurringHostJob task, JobRunRecord.Result result) {
+  private static void ran(
+      MonitoringHarness station, RecurringHostJob task, JobRunRecord.Result result) {
     station.runs.add(
         task, "db1", station.now, new JobRunRecord.End(station.now, result, "the group is full"));
   }
@@ -755,10 +756,12 @@ class AgentMonitoringTest {
       assertThat(failures(station).getFirst().entry().reason())
           .contains("was not delivered to team; giving up after attempt 12")
           .contains("/usr/bin/tell exited with status 3: the phone is dead");
-      assertThat(station.test("team").result()).isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
+      assertThat(station.test("team").result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.GIVEN_UP);
 
       station.programEnds = 0;
-      assertThat(station.test("team").result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(station.test("team").result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(station.notifications().getLast()).contains("This is a test of channel team");
     }
   }

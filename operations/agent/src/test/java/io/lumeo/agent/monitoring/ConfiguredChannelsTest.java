@@ -41,9 +41,11 @@ class ConfiguredChannelsTest {
           .as("a missing secret keeps nothing from starting")
           .contains("channel c: cannot read a secret from " + key);
       secret("key", "sesame");
-      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       secret("key", "open sesame");
-      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.signatures).hasSize(2).doesNotHaveDuplicates();
       assertThat(receiver.authorizations).containsOnly("Bearer t0ken");
       assertThat(receiver.bodies.getFirst()).contains("This is a test of channel c");
@@ -77,7 +79,8 @@ class ConfiguredChannelsTest {
     try (var receiver = RecordingPingServer.open()) {
       var configuration =
           channel("kind: alertmanager, token: env:TOKEN, url: '%s'".formatted(receiver.address()));
-      assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+      assertThat(test(configuration).result())
+          .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
       assertThat(receiver.paths).containsExactly("/secret/api/v2/alerts");
       var channel = configuration.channels().getFirst();
       assertThat(channel.requiresResend()).isTrue();
@@ -101,7 +104,8 @@ class ConfiguredChannelsTest {
   @Test
   void aProgramGetsTheMessageAndItsEndCounts() {
     var configuration = channel("kind: command, command: [/bin/page, storage]");
-    assertThat(test(configuration).result()).isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
+    assertThat(test(configuration).result())
+        .isEqualTo(NotificationDeliveryAttempt.Result.DELIVERED);
     assertThat(programs.executed().getFirst().arguments()).containsExactly("/bin/page", "storage");
     programs = ScriptedCommandRunner.answering(command -> ScriptedCommandRunner.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("exited with status 4: busy");

@@ -320,7 +320,8 @@ public final class HostFixture {
     }
 
     @Override
-    public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress) {
+    public SnapshotInspectionReport inspect(
+        SnapshotInspectionRequest request, ProgressMonitor progress) {
       throw asked();
     }
   }

@@ -1,15 +1,15 @@
 package io.lumeo.agent.monitoring;
 
 import io.lumeo.agent.AgentState;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.HostCommand;

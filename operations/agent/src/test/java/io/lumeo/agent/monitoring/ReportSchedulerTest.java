@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RecurringHostJob;
-import io.lumeo.agent.JobRunRecord;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -48,7 +48,8 @@ class ReportSchedulerTest {
 
   /// Exactly one report is generated on Monday at 07:00, and it covers every host.
   @Test
-  void reportIsGeneratedOnceOnScheduleAndCoversEveryHost() throws IOException, InterruptedException {
+  void reportIsGeneratedOnceOnScheduleAndCoversEveryHost()
+      throws IOException, InterruptedException {
     try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
       station.hosts.add(HostFixture.host("db1").with(HostFixture.thin("data")));
       station.poll();

@@ -2,8 +2,8 @@ package io.lumeo.agent.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.reports.HtmlReportRenderer;
 import io.lumeo.reports.MarkdownReportRenderer;
@@ -60,7 +60,9 @@ class SecretLeakTest {
       }
       var settings = station.configuration.reports().getFirst();
       var report = station.watch.report(settings, MonitoringHarness.START, station.now);
-      assertThat(HtmlReportRenderer.render(report)).contains("message.deliver").doesNotContain(SECRET);
+      assertThat(HtmlReportRenderer.render(report))
+          .contains("message.deliver")
+          .doesNotContain(SECRET);
       assertThat(MarkdownReportRenderer.render(report)).doesNotContain(SECRET);
       assertThat(station.problems.all().toString()).doesNotContain(SECRET);
     } finally {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.JobRunContext;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.GrowthSettings;
@@ -217,12 +217,14 @@ class AutoExtendRunTest {
   private static ForecastSource dataFullInTwoHours() {
     return new ForecastSource() {
       @Override
-      public OptionalLong fillBytesPerHour(String system, String uuid, AutoExtendTargetKind target) {
+      public OptionalLong fillBytesPerHour(
+          String system, String uuid, AutoExtendTargetKind target) {
         return OptionalLong.of(0);
       }
 
       @Override
-      public Optional<Duration> timeToFull(String system, String uuid, AutoExtendTargetKind target) {
+      public Optional<Duration> timeToFull(
+          String system, String uuid, AutoExtendTargetKind target) {
         return target == AutoExtendTargetKind.POOL_DATA
             ? Optional.of(Duration.ofHours(2))
             : Optional.empty();

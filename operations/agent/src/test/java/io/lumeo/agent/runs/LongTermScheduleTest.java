@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.policies.PolicyRunKey;
@@ -330,7 +330,10 @@ class LongTermScheduleTest {
       assertThat(purged).isGreaterThan(100);
       assertThat(history.place.runs().inProgress("host")).isEmpty();
       assertThat(
-              history.place.runs().latest(RecurringHostJob.snapshot("p"), "host", Integer.MAX_VALUE))
+              history
+                  .place
+                  .runs()
+                  .latest(RecurringHostJob.snapshot("p"), "host", Integer.MAX_VALUE))
           .allMatch(JobRunRecord::succeeded);
     }
   }

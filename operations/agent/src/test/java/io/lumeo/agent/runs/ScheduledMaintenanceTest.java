@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.change.TrimMeasurement;
 import io.lumeo.audit.AuditResult;
@@ -173,7 +173,8 @@ class ScheduledMaintenanceTest {
 
     assertThat(lastVerification().result()).isEqualTo(JobRunRecord.Result.FAILED);
     assertThat(lastVerification().detail()).contains("its superblock is gone");
-    assertThat(place.runs().lastSuccess(RecurringHostJob.verification("nightly"), "host")).isEmpty();
+    assertThat(place.runs().lastSuccess(RecurringHostJob.verification("nightly"), "host"))
+        .isEmpty();
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
   }
 
@@ -197,7 +198,8 @@ class ScheduledMaintenanceTest {
     "false, true, REFUSED, is not verifiable"
   })
   void rawDataIsDamageOnlyIfAnEarlierSnapshotHasASignature(
-      boolean wasRaw, boolean timesOut, JobRunRecord.Result result, String detail) throws Exception {
+      boolean wasRaw, boolean timesOut, JobRunRecord.Result result, String detail)
+      throws Exception {
     var earlier = new Change.CreateSnapshot(home, "earlier", null, false, true, new TreeSet<>());
     system.apply(system.plan(earlier), ProgressMonitor.none());
     var configuration = verified("");
@@ -414,7 +416,12 @@ class ScheduledMaintenanceTest {
     upkeep().round(List.of(), configuration.trim());
 
     var end =
-        place.runs().last(RecurringHostJob.trim("weekly"), "host").orElseThrow().end().orElseThrow();
+        place
+            .runs()
+            .last(RecurringHostJob.trim("weekly"), "host")
+            .orElseThrow()
+            .end()
+            .orElseThrow();
     assertThat(end.result()).isEqualTo(JobRunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);

@@ -219,7 +219,8 @@ class SnapshotCopyRunTest {
     assertThat(SnapshotCopyTarget.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
     assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
     backup.thinVolume("slow", "a.x", GIB);
-    assertThat(SnapshotCopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
+    assertThat(SnapshotCopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x"))
+        .isEqualTo("a.x.2");
     assertThat(slow.freeName("a".repeat(200), "home-20260301T120000Z"))
         .hasSizeLessThan(127)
         .endsWith("a.home-20260301T120000Z");

@@ -397,7 +397,8 @@ class SnapshotReplicatorTest {
 
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
-      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), place.state()).recover()).isTrue();
+      assertThat(new InterruptedPlanRecovery(AgentFixture.host(system), place.state()).recover())
+          .isTrue();
     }
   }
 

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.AgentFixture;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
-import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
@@ -378,8 +378,8 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private JobRunReport run(boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes)
-      throws Exception {
+  private JobRunReport run(
+      boolean isDry, ResolvedPolicy terms, PolicyRunKey key, Set<String> volumes) throws Exception {
     return new SnapshotPolicyRun(place.on(host(), isDry), terms, key.scheduledAt())
         .run(new TreeSet<>(volumes), system.basicInventory());
   }
@@ -667,7 +667,8 @@ class SnapshotSchedulerTest {
     protection().round(terms);
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
-    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(
+            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -688,7 +689,8 @@ class SnapshotSchedulerTest {
 
     assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
     assertThat(snapshots()).extracting(Volume::createdAt).containsOnly(place.time.instant());
-    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(
+            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -700,7 +702,8 @@ class SnapshotSchedulerTest {
     run(false, policy, new PolicyRunKey("pair", now), Set.of(home, mail));
     var group = names();
 
-    var late = new SnapshotPolicyRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
+    var late =
+        new SnapshotPolicyRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
 
     assertThat(late.result()).isEqualTo(JobRunRecord.Result.REFUSED);
     assertThat(names()).hasSize(2).isEqualTo(group);
@@ -747,7 +750,8 @@ class SnapshotSchedulerTest {
                 """));
 
     assertThat(snapshots()).isEqualTo(made);
-    assertThat(place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
+    assertThat(
+            place.runs().last(RecurringHostJob.snapshot("pair"), "host").orElseThrow().succeeded())
         .isTrue();
   }
 
@@ -933,7 +937,8 @@ class SnapshotSchedulerTest {
         .contains("above the 70 % auto-extend threshold");
   }
 
-  private SnapshotCreationDecision refusal(String kind, String volume, String arguments) throws Exception {
+  private SnapshotCreationDecision refusal(String kind, String volume, String arguments)
+      throws Exception {
     if (system.inventory().volume("vg0/raw").isEmpty()) {
       system.thickVolume("vg0", "raw", GIB);
     }
@@ -942,7 +947,8 @@ class SnapshotSchedulerTest {
     return choice;
   }
 
-  private SnapshotCreationDecision choice(String snapshot, String volume, String more) throws Exception {
+  private SnapshotCreationDecision choice(String snapshot, String volume, String more)
+      throws Exception {
     var terms =
         policies(
                 """
@@ -960,12 +966,14 @@ class SnapshotSchedulerTest {
     var forecasts =
         new ForecastSource() {
           @Override
-          public OptionalLong fillBytesPerHour(String host, String uuid, AutoExtendTargetKind target) {
+          public OptionalLong fillBytesPerHour(
+              String host, String uuid, AutoExtendTargetKind target) {
             return OptionalLong.empty();
           }
 
           @Override
-          public Optional<Duration> timeToFull(String host, String uuid, AutoExtendTargetKind target) {
+          public Optional<Duration> timeToFull(
+              String host, String uuid, AutoExtendTargetKind target) {
             return Optional.empty();
           }
 

@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;

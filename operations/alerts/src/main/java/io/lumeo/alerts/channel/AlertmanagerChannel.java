@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.common.json.Json;
 import java.net.URI;
 import java.time.Duration;
@@ -45,7 +45,8 @@ public record AlertmanagerChannel(
   }
 
   @Override
-  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+      throws NotificationDeliveryException {
     var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
     var url = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
     WebhookSender.withTimeout(timeout, SsrfAddressFilter.ANY)

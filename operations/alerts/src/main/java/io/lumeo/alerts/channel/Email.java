@@ -18,7 +18,8 @@ public record Email(String id, String subject, String text, String html) {
   static Email of(AlertNotificationBatch message) {
     var html = new StringBuilder("<!DOCTYPE html><html><body style=\"font-family:sans-serif\">");
     for (var notice : message.notices()) {
-      html.append("<h3>").append(escaped(AlertNotificationBatch.heading(notice) + notice.text().title()));
+      html.append("<h3>")
+          .append(escaped(AlertNotificationBatch.heading(notice) + notice.text().title()));
       html.append("</h3>");
       if (notice.isResolved()) {
         html.append("<p>Resolved at ").append(notice.endedAt()).append(".</p>");

@@ -13,7 +13,8 @@ public record ExecNotificationChannel(String name, List<String> command, Duratio
   private static final int MAX_STDERR_LENGTH = 200;
 
   @Override
-  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+      throws NotificationDeliveryException {
     var input = Json.write(AlertJson.payload(message));
     try {
       var result = context.programs().run(command, input, deadline);

@@ -1,7 +1,7 @@
 package io.lumeo.alerts.channel;
 
-import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertText;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,8 @@ public interface NotificationChannel {
   /// unacknowledged.
   ///
   /// @throws NotificationDeliveryException if the receiver did not take it
-  void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException;
+  void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+      throws NotificationDeliveryException;
 
   /// How often a failed delivery is tried again.
   default int retries() {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param programs runs the programs of command channels
 /// @param clock supplies message timestamps
-public record NotificationChannelContext(SecretReader secrets, ProgramRunner programs, InstantSource clock) {
+public record NotificationChannelContext(
+    SecretReader secrets, ProgramRunner programs, InstantSource clock) {
   /// Reads a secret from its source.
   @FunctionalInterface
   public interface SecretReader {

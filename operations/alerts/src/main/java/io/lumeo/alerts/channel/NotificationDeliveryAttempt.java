@@ -46,7 +46,8 @@ public record NotificationDeliveryAttempt(
       Sender sender) {
     try {
       if (queuedAt.plus(MAX_AGE).isBefore(now)) {
-        throw NotificationDeliveryException.permanent("the message expired after one day in the queue");
+        throw NotificationDeliveryException.permanent(
+            "the message expired after one day in the queue");
       }
       sender.send();
       return new NotificationDeliveryAttempt(channel, message, attempt, now, Result.DELIVERED, "");

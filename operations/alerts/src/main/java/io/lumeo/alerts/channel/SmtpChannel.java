@@ -68,19 +68,22 @@ public record SmtpChannel(
   }
 
   @Override
-  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+      throws NotificationDeliveryException {
     send(Email.of(message), context);
   }
 
   /// Sends a mail, such as a report.
   ///
   /// @throws NotificationDeliveryException if the server did not take it
-  public void send(Email mail, NotificationChannelContext context) throws NotificationDeliveryException {
+  public void send(Email mail, NotificationChannelContext context)
+      throws NotificationDeliveryException {
     send(mail, context, new Properties());
   }
 
   /// @param properties additional mail session properties, such as TLS trust settings
-  void send(Email mail, NotificationChannelContext context, Properties properties) throws NotificationDeliveryException {
+  void send(Email mail, NotificationChannelContext context, Properties properties)
+      throws NotificationDeliveryException {
     var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
       var mimeMessage = mimeMessage(session(properties), mail, context.clock().instant());
@@ -109,7 +112,8 @@ public record SmtpChannel(
     }
     mimeMessage.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
     mimeMessage.setSentDate(Date.from(now));
-    mimeMessage.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: suppress automatic replies
+    mimeMessage.setHeader(
+        "Auto-Submitted", "auto-generated"); // RFC 3834: suppress automatic replies
     var text = new MimeBodyPart();
     text.setText(mail.text(), StandardCharsets.UTF_8.name());
     var html = new MimeBodyPart();

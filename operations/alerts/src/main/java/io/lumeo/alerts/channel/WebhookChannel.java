@@ -36,7 +36,8 @@ public record WebhookChannel(
   }
 
   @Override
-  public void deliver(AlertNotificationBatch message, NotificationChannelContext context) throws NotificationDeliveryException {
+  public void deliver(AlertNotificationBatch message, NotificationChannelContext context)
+      throws NotificationDeliveryException {
     var url = context.address(name, address);
     var body = template.body(message, url);
     var headers = context.headers(name, token);
@@ -45,7 +46,8 @@ public record WebhookChannel(
       var seconds = context.clock().instant().getEpochSecond();
       headers.put("Lumeo-Signature", signature(context.read(name, secret.get()), seconds, body));
     }
-    WebhookSender.withTimeout(timeout, allowPrivate ? SsrfAddressFilter.ANY : SsrfAddressFilter.PUBLIC_ONLY)
+    WebhookSender.withTimeout(
+            timeout, allowPrivate ? SsrfAddressFilter.ANY : SsrfAddressFilter.PUBLIC_ONLY)
         .post(template.address(url), headers, body);
   }
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Posts to configured URLs, and classifies failures as temporary or permanent.
 ///
-/// A name is resolved once, and the connection goes to an address that the [SsrfAddressFilter] allows,
-/// which defeats DNS rebinding. Redirects and proxies would bypass the check. Thread-safe.
+/// A name is resolved once, and the connection goes to an address that the [SsrfAddressFilter]
+/// allows, which defeats DNS rebinding. Redirects and proxies would bypass the check. Thread-safe.
 ///
 /// @param deadline for one request, from the name lookup to the status
 /// @param tls null for the JVM's trust store
@@ -34,7 +34,8 @@ public record WebhookSender(
   /// Posts `body`. Exceptions name only host and port, since the rest of the URL is often a secret.
   ///
   /// @throws NotificationDeliveryException unless the answer is a 2xx
-  void post(URI address, Map<String, String> headers, byte[] body) throws NotificationDeliveryException {
+  void post(URI address, Map<String, String> headers, byte[] body)
+      throws NotificationDeliveryException {
     if (address.getHost() == null
         || address.getPort() > 0xffff
         || !String.valueOf(address.getScheme()).matches("(?i)https?")
@@ -53,7 +54,8 @@ public record WebhookSender(
   /// Sends a [DeadMansSwitchPing] to `address`.
   ///
   /// @throws NotificationDeliveryException unless the response has a 2xx status
-  public void ping(URI address, DeadMansSwitchPing.Kind kind, String detail) throws NotificationDeliveryException {
+  public void ping(URI address, DeadMansSwitchPing.Kind kind, String detail)
+      throws NotificationDeliveryException {
     var whole = address.getRawPath() == null ? "" : address.getRawPath();
     var path = (whole.endsWith("/") ? whole.substring(0, whole.length() - 1) : whole) + kind.path();
     var query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
@@ -74,7 +76,8 @@ public record WebhookSender(
     return allowed;
   }
 
-  private static void checkStatus(String endpoint, int status) throws NotificationDeliveryException {
+  private static void checkStatus(String endpoint, int status)
+      throws NotificationDeliveryException {
     if (status >= 200 && status < 300) {
       return;
     }
@@ -87,7 +90,8 @@ public record WebhookSender(
     var isTemporary = status == 408 || status == 425 || status == 429 || status >= 500;
     throw isTemporary
         ? NotificationDeliveryException.temporary(message)
-        : NotificationDeliveryException.permanent(message + "; check the address, the template and the key");
+        : NotificationDeliveryException.permanent(
+            message + "; check the address, the template and the key");
   }
 
   private NotificationDeliveryException failure(URI address, IOException cause) {
@@ -99,7 +103,8 @@ public record WebhookSender(
                       + " private addresses for this channel")
                   .formatted(endpoint, cause.getMessage()));
       case UnknownHostException _ ->
-          NotificationDeliveryException.temporary("cannot resolve host %s".formatted(address.getHost()));
+          NotificationDeliveryException.temporary(
+              "cannot resolve host %s".formatted(address.getHost()));
       case SocketTimeoutException _ ->
           NotificationDeliveryException.temporary(
               "%s did not respond within %d ms".formatted(endpoint, deadline.toMillis()));

@@ -113,7 +113,8 @@ public final class PrometheusMetricsPage {
     // The writer appends these suffixes itself.
     var about = new MetricMetadata(metric.id().replaceFirst("_(total|info)$", ""), metric.help());
     return switch (metric.type()) {
-      case GAUGE -> new GaugeSnapshot(about, series.stream().map(PrometheusMetricsPage::gauge).toList());
+      case GAUGE ->
+          new GaugeSnapshot(about, series.stream().map(PrometheusMetricsPage::gauge).toList());
       case COUNTER ->
           new CounterSnapshot(about, series.stream().map(PrometheusMetricsPage::counter).toList());
       case INFO ->

@@ -90,7 +90,8 @@ class SmtpChannelTest {
   }
 
   /// Sends a message, trusting the test certificate.
-  private static void send(SmtpChannel channel, AlertNotificationBatch message) throws NotificationDeliveryException {
+  private static void send(SmtpChannel channel, AlertNotificationBatch message)
+      throws NotificationDeliveryException {
     var trusting = new Properties();
     trusting.put("mail.smtp.ssl.socketFactory", certificate.context().getSocketFactory());
     channel.send(Email.of(message), AlertFixtures.CONTEXT, trusting);
@@ -265,7 +266,8 @@ class SmtpChannelTest {
     assertThat(channel.name()).isEqualTo("mail");
     assertThatThrownBy(() -> send(channel, AlertFixtures.firing("snap")))
         .isInstanceOf(NotificationDeliveryException.class)
-        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
+        .satisfies(failure ->
+            assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @ParameterizedTest

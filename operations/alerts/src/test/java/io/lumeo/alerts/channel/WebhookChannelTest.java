@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.AlertFixtures;
-import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.AlertNotification;
+import io.lumeo.alerts.AlertNotificationBatch;
 import io.lumeo.alerts.RecordingHttpServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -171,7 +171,8 @@ class WebhookChannelTest {
         .hasMessageNotContaining("secret-part")
         .hasMessageNotContaining("sesame")
         .satisfies(failure ->
-            assertThat(((NotificationDeliveryException) failure).isPermanent()).isEqualTo(permanent));
+            assertThat(((NotificationDeliveryException) failure).isPermanent())
+                .isEqualTo(permanent));
     assertThat(receiver.requests).hasSize(1);
   }
 

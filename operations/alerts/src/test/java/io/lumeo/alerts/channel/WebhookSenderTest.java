@@ -66,7 +66,8 @@ class WebhookSenderTest {
     "2606:4700::1111, true"
   })
   void onlyThePublicInternetIsPublic(String address, boolean allowed) throws IOException {
-    assertThat(SsrfAddressFilter.PUBLIC_ONLY.allows(InetAddress.getByName(address))).isEqualTo(allowed);
+    assertThat(SsrfAddressFilter.PUBLIC_ONLY.allows(InetAddress.getByName(address)))
+        .isEqualTo(allowed);
   }
 
   @Test
@@ -189,7 +190,8 @@ class WebhookSenderTest {
             });
     assertThatThrownBy(() -> sender.post(URI.create("http://nowhere.example/"), Map.of(), BODY))
         .hasMessageContaining("cannot resolve host nowhere.example")
-        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
+        .satisfies(failure ->
+            assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test
@@ -304,10 +306,11 @@ class WebhookSenderTest {
     try (var closed = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       address = at(closed);
     }
-    assertThatThrownBy(
-            () -> WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY).post(address, Map.of(), BODY))
+    assertThatThrownBy(() ->
+            WebhookSender.withTimeout(SOON, SsrfAddressFilter.ANY).post(address, Map.of(), BODY))
         .hasMessageContaining("refused")
-        .satisfies(failure -> assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
+        .satisfies(failure ->
+            assertThat(((NotificationDeliveryException) failure).isPermanent()).isFalse());
   }
 
   @Test

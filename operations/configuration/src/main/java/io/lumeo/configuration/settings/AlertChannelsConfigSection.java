@@ -9,11 +9,11 @@ import io.lumeo.alerts.channel.WebhookChannel;
 import io.lumeo.alerts.channel.WebhookFormat;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigValueType;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
-import io.lumeo.configuration.syntax.ConfigValues;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigTaggedUnionType;
+import io.lumeo.configuration.syntax.ConfigValueType;
+import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.URI;
 import java.util.LinkedHashMap;
 
@@ -27,14 +27,16 @@ public final class AlertChannelsConfigSection {
                   "webhook",
                   "A webhook that receives HTTP POST requests")
               .optional("url", ConfigScalarTypes.SECRET_URL, "the webhook URL")
-              .optional("urlFile", ConfigScalarTypes.SECRET_FILE, "a file containing the webhook URL")
+              .optional(
+                  "urlFile", ConfigScalarTypes.SECRET_FILE, "a file containing the webhook URL")
               .exactlyOneOf("url", "urlFile")
               .secret(
                   "secret",
                   ConfigScalarTypes.SECRET,
                   "the message signing key",
                   "a file containing the message signing key")
-              .secret("token", ConfigScalarTypes.SECRET, "a bearer token", "a file with a bearer token")
+              .secret(
+                  "token", ConfigScalarTypes.SECRET, "a bearer token", "a file with a bearer token")
               .withDefault(
                   "template",
                   ConfigScalarTypes.oneOf(WebhookFormat.class),
@@ -61,9 +63,11 @@ public final class AlertChannelsConfigSection {
                   "starttls",
                   "how the connection is protected")
               .optional("user", ConfigScalarTypes.TEXT, "the SMTP user name")
-              .secret("password", ConfigScalarTypes.SECRET, "the password", "a file with the password")
+              .secret(
+                  "password", ConfigScalarTypes.SECRET, "the password", "a file with the password")
               .required("from", ConfigScalarTypes.MAIL_ADDRESS, "the sender")
-              .required("to", ConfigListType.atLeastOne(ConfigScalarTypes.MAIL_ADDRESS), "the recipients")
+              .required(
+                  "to", ConfigListType.atLeastOne(ConfigScalarTypes.MAIL_ADDRESS), "the recipients")
               .computed("port", AlertChannelsConfigSection::port)
               .withCheck(AlertChannelsConfigSection::checkPassword));
 
@@ -75,7 +79,8 @@ public final class AlertChannelsConfigSection {
                   "alertmanager",
                   "Prometheus Alertmanager")
               .required("url", ConfigScalarTypes.URL, "the base URL, without /api")
-              .secret("token", ConfigScalarTypes.SECRET, "a bearer token", "a file with a bearer token")
+              .secret(
+                  "token", ConfigScalarTypes.SECRET, "a bearer token", "a file with a bearer token")
               .computed("address", values -> values.get("url", URI.class))
               .withCheck(values ->
                   values
@@ -108,7 +113,8 @@ public final class AlertChannelsConfigSection {
     return ConfigSection.of(type, name, description)
         .required(
             "name",
-            ConfigScalarTypes.declaration(ConfigParseContext.Namespace.CHANNEL, ConfigScalarTypes.NAME),
+            ConfigScalarTypes.declaration(
+                ConfigParseContext.Namespace.CHANNEL, ConfigScalarTypes.NAME),
             "the channel name, used by alerts and reports")
         .required("kind", ConfigScalarTypes.kind(kind), "the channel type");
   }

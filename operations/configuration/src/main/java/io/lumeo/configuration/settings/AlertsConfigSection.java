@@ -12,8 +12,8 @@ import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.InvalidConfigValueException;
 import io.lumeo.configuration.syntax.YamlNode;
@@ -53,7 +53,8 @@ public final class AlertsConfigSection {
       ConfigSection.of(
               Silence.class, "silence", "A period during which matching alerts are not sent")
           .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
-          .withDefault("object", ConfigScalarTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
+          .withDefault(
+              "object", ConfigScalarTypes.PATH_GLOB, "'*'", "pool or volume name or pattern")
           .withDefault(
               "rule",
               ConfigScalarTypes.GLOB.withValidator(AlertsConfigSection::checkRule),
@@ -149,14 +150,17 @@ public final class AlertsConfigSection {
       String name, String description, Optional<AlertRule> graded) {
     var section =
         new ConfigSection<ConfigValues>(name, description, values -> values)
-            .withDefault("enabled", ConfigScalarTypes.BOOLEAN, "true", "whether the rule is evaluated");
+            .withDefault(
+                "enabled", ConfigScalarTypes.BOOLEAN, "true", "whether the rule is evaluated");
     graded.ifPresent(rule -> {
       levels(rule).forEach((severity, level) -> addLevel(section, rule, severity.label(), level));
       section.withCheck(values -> checkLevels(rule, values));
     });
     return section
         .optional(
-            "for", ConfigScalarTypes.DURATION, "how long the condition must last before the alert fires")
+            "for",
+            ConfigScalarTypes.DURATION,
+            "how long the condition must last before the alert fires")
         .withDefault(
             "channels",
             ConfigListType.of(CHANNEL),

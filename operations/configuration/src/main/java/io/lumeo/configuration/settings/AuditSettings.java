@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -11,7 +11,8 @@ public record AuditSettings(
     Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {
   public static final ConfigSection<AuditSettings> SECTION =
       ConfigSection.of(AuditSettings.class, "audit", "Audit log settings")
-          .withDefault("file", ConfigScalarTypes.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
+          .withDefault(
+              "file", ConfigScalarTypes.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
           .optional(
               "anchor",
               ConfigScalarTypes.PATH,

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigErrorText;
 import io.lumeo.configuration.syntax.ConfigListType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.SecretMasker;
 import java.time.Duration;
@@ -17,7 +17,8 @@ public record CommandHook(List<String> command, Duration deadline) {
               "command",
               ConfigListType.atLeastOne(ConfigScalarTypes.ARGUMENT),
               "the program's absolute path and its arguments; no shell is used")
-          .withDefault("deadline", ConfigScalarTypes.duration("1s", "1d"), "30s", "the command timeout")
+          .withDefault(
+              "deadline", ConfigScalarTypes.duration("1s", "1d"), "30s", "the command timeout")
           .withCheck(CommandHook::checkCommand);
 
   /// A bare program name depends on who starts the agent, and arguments are visible to all users.

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.GrowthRule.Mode;
 import io.lumeo.policies.SizeOrPercent;
@@ -44,14 +44,16 @@ public record GrowthSettings(
               "70%",
               "the usage that triggers an extension")
           .withDefault("step", STEP, "25%", "the increment")
-          .optional("maximum", ConfigScalarTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
+          .optional(
+              "maximum", ConfigScalarTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
           .withCheck(GrowthSettings::checkMaximum);
 
   public static final ConfigSection<GrowthSettings> SECTION =
       ConfigSection.of(GrowthSettings.class, "growth", "An auto-extend rule")
           .required(
               "name",
-              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.GROWTH, ConfigScalarTypes.NAME),
+              ConfigScalarTypes.declaration(
+                  ConfigParseContext.Namespace.GROWTH, ConfigScalarTypes.NAME),
               "the rule name, used in messages")
           .withDefault("host", ConfigScalarTypes.HOSTS, "'*'", "host name or pattern")
           .optional(
@@ -63,7 +65,9 @@ public record GrowthSettings(
               ConfigScalarTypes.PATH_GLOB,
               "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store", ConfigScalarTypes.PATH_GLOB, "the classic snapshots to extend: vg0/home-snap*")
+              "store",
+              ConfigScalarTypes.PATH_GLOB,
+              "the classic snapshots to extend: vg0/home-snap*")
           .withDefault(
               "fileSystem",
               ConfigScalarTypes.oneOf(FileSystemAction.class),

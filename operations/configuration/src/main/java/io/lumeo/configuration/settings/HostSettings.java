@@ -1,10 +1,10 @@
 package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigSection;
-import io.lumeo.configuration.syntax.ConfigValueType;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigTaggedUnionType;
+import io.lumeo.configuration.syntax.ConfigValueType;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.health.HostShell;
 import io.lumeo.storage.health.RemedyCommandTarget;
@@ -218,9 +218,14 @@ public record HostSettings(String name, Location location) {
         "lvm",
         section("lvm", "The volume groups of a machine")
             .optional(
-                "ssh", ConfigScalarTypes.SSH_DESTINATION, "the SSH destination; omit it for this machine")
+                "ssh",
+                ConfigScalarTypes.SSH_DESTINATION,
+                "the SSH destination; omit it for this machine")
             .withDefault(
-                "deadline", ConfigScalarTypes.duration("1s", "1d"), "2m", "the timeout of each command")
+                "deadline",
+                ConfigScalarTypes.duration("1s", "1d"),
+                "2m",
+                "the timeout of each command")
             .withDefault(
                 "sudo",
                 ConfigScalarTypes.BOOLEAN,
@@ -254,7 +259,8 @@ public record HostSettings(String name, Location location) {
     return ConfigSection.of(HostSettings.class, kind + "Host", description)
         .required(
             "name",
-            ConfigScalarTypes.declaration(ConfigParseContext.Namespace.HOST, ConfigScalarTypes.NAME),
+            ConfigScalarTypes.declaration(
+                ConfigParseContext.Namespace.HOST, ConfigScalarTypes.NAME),
             "the host name, used by other sections")
         .required("kind", ConfigScalarTypes.kind(kind), "the storage system type");
   }
@@ -262,7 +268,8 @@ public record HostSettings(String name, Location location) {
   private static ConfigSection<HostSettings> section(StorageDriver driver) {
     var section = section(driver.kind(), "A system of kind " + driver.kind());
     var options = new TreeMap<>(driver.options());
-    options.forEach((key, description) -> section.optional(key, ConfigScalarTypes.TEXT, description));
+    options.forEach(
+        (key, description) -> section.optional(key, ConfigScalarTypes.TEXT, description));
     return section.computed(
         "location",
         values -> {

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 
 /// The settings of the Prometheus endpoint, which listens on loopback only.
 public record MetricsSettings(int port) {

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,7 +24,8 @@ public record MigrationSettings(
               "host",
               HostSettings.SHAPE,
               "the destination, if it is not listed under hosts; used only by the migration")
-          .optional("address", ConfigScalarTypes.TEXT, "the destination as given on the command line");
+          .optional(
+              "address", ConfigScalarTypes.TEXT, "the destination as given on the command line");
 
   /// Returns the YAML keys and values.
   public Map<String, Object> keys() {

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import java.net.URI;
 import java.nio.file.Path;
@@ -46,7 +46,9 @@ public record OidcSettings(
               "An OpenID Connect provider, in addition to password login")
           .required("name", ConfigScalarTypes.TEXT, "the display name, as in 'Sign in with …'")
           .required(
-              "issuer", ConfigScalarTypes.URL, "the issuer URL, exactly as in the discovery document")
+              "issuer",
+              ConfigScalarTypes.URL,
+              "the issuer URL, exactly as in the discovery document")
           .required("client", ConfigScalarTypes.TEXT, "the client id")
           .secret(
               "secret",

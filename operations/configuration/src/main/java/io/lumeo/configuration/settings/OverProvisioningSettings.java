@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 
 /// The over-provisioning limits of thin pools.
 public record OverProvisioningSettings(int provisionedPercent, int freePercent, Action action) {

@@ -3,8 +3,8 @@ package io.lumeo.configuration.settings;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.MinFreeSpaceRule;
 import io.lumeo.policies.RetentionPolicy;
@@ -56,7 +56,8 @@ public record PolicySettings(
       ConfigSection.of(PolicySettings.class, "policy", "A snapshot policy")
           .required(
               "id",
-              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.POLICY, ConfigScalarTypes.ID),
+              ConfigScalarTypes.declaration(
+                  ConfigParseContext.Namespace.POLICY, ConfigScalarTypes.ID),
               "the permanent id that marks the policy's snapshots; never change it")
           .withDefault("title", ConfigScalarTypes.TEXT, "", "''", "the display name")
           .withDefault("enabled", ConfigScalarTypes.BOOLEAN, "true", "whether the policy runs")

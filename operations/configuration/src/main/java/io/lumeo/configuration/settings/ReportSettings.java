@@ -3,8 +3,8 @@ package io.lumeo.configuration.settings;
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.configuration.syntax.YamlNode;
 import java.util.Collections;
@@ -28,7 +28,8 @@ public record ReportSettings(
       ConfigSection.of(ReportSettings.class, "report", "A scheduled report")
           .required(
               "name",
-              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.REPORT, ConfigScalarTypes.ID),
+              ConfigScalarTypes.declaration(
+                  ConfigParseContext.Namespace.REPORT, ConfigScalarTypes.ID),
               "the report name, used in file names")
           .inline("timetable", ScheduleSettings.SECTION)
           .withDefault("format", ConfigScalarTypes.oneOf(Format.class), "html", "the output format")

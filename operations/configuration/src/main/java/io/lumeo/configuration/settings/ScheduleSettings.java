@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.JobSchedule;
 import java.time.Duration;
@@ -17,9 +17,15 @@ public record ScheduleSettings(
   static final ConfigSection<ScheduleSettings> SECTION =
       ConfigSection.of(ScheduleSettings.class, "timetable", "A schedule")
           .required(
-              "schedule", ConfigScalarTypes.SCHEDULE, "a cron expression: minute hour day month weekday")
+              "schedule",
+              ConfigScalarTypes.SCHEDULE,
+              "a cron expression: minute hour day month weekday")
           .withDefault(
-              "zone", ConfigScalarTypes.ZONE, ZoneId.of("UTC"), "UTC", "the time zone of the schedule")
+              "zone",
+              ConfigScalarTypes.ZONE,
+              ZoneId.of("UTC"),
+              "UTC",
+              "the time zone of the schedule")
           .withDefault(
               "jitter",
               ConfigScalarTypes.duration("0s", "1d"),

@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigParseContext;
 import io.lumeo.configuration.syntax.ConfigScalarType;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigValues;
 import io.lumeo.policies.SizeOrPercent;
 import java.util.List;
@@ -40,7 +40,8 @@ public record SnapshotSettings(
               ConfigScalarTypes.BOOLEAN,
               "false",
               "whether to activate the snapshot on creation")
-          .withDefault("readOnly", ConfigScalarTypes.BOOLEAN, "true", "whether the snapshot is read-only")
+          .withDefault(
+              "readOnly", ConfigScalarTypes.BOOLEAN, "true", "whether the snapshot is read-only")
           .withCheck(SnapshotSettings::checkStore);
 
   /// Which kind of snapshot.

@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +25,9 @@ public record SnapshotVerificationSettings(
               ConfigScalarTypes.PATH,
               "files that must exist in the snapshot, relative to its file system root")
           .optional(
-              "manifest", ConfigScalarTypes.PATH, "a checksum file in the snapshot, in sha256sum format")
+              "manifest",
+              ConfigScalarTypes.PATH,
+              "a checksum file in the snapshot, in sha256sum format")
           .withDefault(
               "deadline", ConfigScalarTypes.duration("1s", "7d"), "1h", "the verification timeout")
           .withDefault(

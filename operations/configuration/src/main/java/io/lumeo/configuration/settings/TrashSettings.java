@@ -1,7 +1,7 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.time.Duration;
 
 /// The trash retention of snapshots that a policy deletes.
@@ -16,7 +16,10 @@ public record TrashSettings(Duration thin, Duration classic) {
               "trash",
               "How long expired snapshots stay in the trash; 0s deletes them immediately")
           .withDefault(
-              "thin", ConfigScalarTypes.duration("0s", "365d"), "1d", "the retention of thin snapshots")
+              "thin",
+              ConfigScalarTypes.duration("0s", "365d"),
+              "1d",
+              "the retention of thin snapshots")
           .withDefault(
               "classic",
               ConfigScalarTypes.duration("0s", "365d"),

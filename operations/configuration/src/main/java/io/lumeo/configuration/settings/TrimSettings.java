@@ -2,8 +2,8 @@ package io.lumeo.configuration.settings;
 
 import io.lumeo.configuration.syntax.ConfigListType;
 import io.lumeo.configuration.syntax.ConfigParseContext;
-import io.lumeo.configuration.syntax.ConfigSection;
 import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.ConfigSection;
 import java.time.Duration;
 import java.util.List;
 
@@ -17,7 +17,8 @@ public record TrimSettings(
               "A scheduled trim, which returns blocks freed by file systems to their pools")
           .required(
               "name",
-              ConfigScalarTypes.declaration(ConfigParseContext.Namespace.TRIM, ConfigScalarTypes.ID),
+              ConfigScalarTypes.declaration(
+                  ConfigParseContext.Namespace.TRIM, ConfigScalarTypes.ID),
               "the rule name, used in messages")
           .required(
               "volumes",
@@ -25,5 +26,8 @@ public record TrimSettings(
               "volume selectors; a volume must match at least one")
           .inline("timetable", ScheduleSettings.SECTION)
           .withDefault(
-              "deadline", ConfigScalarTypes.duration("1s", "7d"), "1h", "the timeout for each volume");
+              "deadline",
+              ConfigScalarTypes.duration("1s", "7d"),
+              "1h",
+              "the timeout for each volume");
 }

@@ -44,7 +44,8 @@ public final class BoundedYamlParser {
   }
 
   /// Returns the file's root mapping, or empty if it has none. Errors are added to the given list.
-  public static Optional<YamlNode.Mapping> parse(ConfigSourceFile source, List<ConfigError> errors) {
+  public static Optional<YamlNode.Mapping> parse(
+      ConfigSourceFile source, List<ConfigError> errors) {
     var root = parseAny(source, errors).orElse(null);
     if (root instanceof YamlNode.Mapping mapping) {
       return Optional.of(mapping);

@@ -10,7 +10,8 @@ import java.util.function.Consumer;
 /// The configuration type of a list whose items have one type.
 ///
 /// @param minimum the minimum number of items
-public record ConfigListType<T>(ConfigValueType<T> item, int minimum) implements ConfigValueType<List<T>> {
+public record ConfigListType<T>(ConfigValueType<T> item, int minimum)
+    implements ConfigValueType<List<T>> {
 
   public static <T> ConfigListType<T> of(ConfigValueType<T> item) {
     return new ConfigListType<>(item, 0);

@@ -30,7 +30,8 @@ public final class ConfigSection<T> implements ConfigValueType<T> {
   ///
   /// @param description its description, without a period, for the schema and messages
   /// @param fallback its default, if any
-  record Key(ConfigValueType<?> shape, String description, boolean required, Optional<?> fallback) {}
+  record Key(
+      ConfigValueType<?> shape, String description, boolean required, Optional<?> fallback) {}
 
   /// Keys that exclude each other.
   ///

@@ -27,7 +27,8 @@ public final class ChangePointFilter {
   private static final int MIN_VALUES = 12;
 
   /// A series without its steps, and what they were, oldest first.
-  public record AdjustedSeries(ResampledSeries series, List<TimeSeriesStepAdjustment> adjustments) {}
+  public record AdjustedSeries(
+      ResampledSeries series, List<TimeSeriesStepAdjustment> adjustments) {}
 
   private ChangePointFilter() {}
 
@@ -42,7 +43,9 @@ public final class ChangePointFilter {
   }
 
   private static ResampledSeries cutAtNewRules(
-      ResampledSeries series, List<UsageJumpEvent> events, List<TimeSeriesStepAdjustment> adjustments) {
+      ResampledSeries series,
+      List<UsageJumpEvent> events,
+      List<TimeSeriesStepAdjustment> adjustments) {
     var last =
         events.stream()
             .filter(event -> event.kind() == UsageJumpEvent.Kind.NEW_RULES)

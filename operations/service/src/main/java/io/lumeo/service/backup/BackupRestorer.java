@@ -1,7 +1,7 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.buckets.BackupRepository;
@@ -101,7 +101,8 @@ record BackupRestorer(LocalServiceContext context) {
     }
   }
 
-  private static String describe(SnapshotCopyTarget there, SnapshotBackup copy, SnapshotCopyResult copied) {
+  private static String describe(
+      SnapshotCopyTarget there, SnapshotBackup copy, SnapshotCopyResult copied) {
     var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
     return copied.unchanged()
         ? "unchanged: already exists as %s".formatted(name)

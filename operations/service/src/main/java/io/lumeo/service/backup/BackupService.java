@@ -40,7 +40,8 @@ public record BackupService(LocalServiceContext context) {
   public SnapshotCopyReport copy(StorageAddress source, String target, @Nullable String name)
       throws StorageSystemException, IOException {
     if (BucketUrl.hasScheme(source.system())) {
-      return new SnapshotCopyReport(new BackupRestorer(context).copy(source, target, name), null, null);
+      return new SnapshotCopyReport(
+          new BackupRestorer(context).copy(source, target, name), null, null);
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     if (BucketUrl.hasScheme(target)) {
@@ -48,7 +49,8 @@ public record BackupService(LocalServiceContext context) {
     }
     rejectImageFile(found, target);
     var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
-    return copies().copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
+    return copies()
+        .copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
   }
 
   /// Compares the copies in a pool with their source snapshots.
@@ -92,7 +94,8 @@ public record BackupService(LocalServiceContext context) {
         return SnapshotCopyReport.of(
             found,
             results,
-            new SnapshotCopyReport.CopyLocation(address, true, SnapshotCopyService.sourcePool(source)));
+            new SnapshotCopyReport.CopyLocation(
+                address, true, SnapshotCopyService.sourcePool(source)));
       } catch (StorageSystemException failure) {
         copies().warnIfTaken(found, source);
         throw failure;

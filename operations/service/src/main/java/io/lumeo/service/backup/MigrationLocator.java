@@ -142,7 +142,8 @@ public record MigrationLocator(LocalServiceContext context, MigrationService mig
         name);
   }
 
-  private void checkSame(Endpoints endpoints, SnapshotCopyDestination destination, @Nullable String name)
+  private void checkSame(
+      Endpoints endpoints, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     var migration = endpoints.migration();
     if (destination.needsPool()

@@ -1,11 +1,11 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.migration.MigrationCutover;
-import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationResult;
+import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.VolumeMigration;
 import io.lumeo.agent.migration.VolumeMigrator;
 import io.lumeo.agent.migration.VolumeMigrator.Endpoints;

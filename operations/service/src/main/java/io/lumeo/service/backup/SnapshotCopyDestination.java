@@ -1,8 +1,8 @@
 package io.lumeo.service.backup;
 
 import io.lumeo.agent.ManagedHost;
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
@@ -30,7 +30,8 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   /// @param retry the caller's command without its target, for suggestions
   /// @throws StorageSystemException if the system cannot be opened
   /// @throws IOException if the target is unknown or cannot store snapshots
-  public static SnapshotCopyDestination parse(String text, Remedy retry, StorageSystemLocator locator)
+  public static SnapshotCopyDestination parse(
+      String text, Remedy retry, StorageSystemLocator locator)
       throws StorageSystemException, IOException {
     var command = retry.command();
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {

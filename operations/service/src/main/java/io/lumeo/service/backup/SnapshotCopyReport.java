@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// @param source the snapshot that was copied; null if it came from a bucket
 /// @param copy null in a dry run, and for a copy from a bucket
 public record SnapshotCopyReport(
-    List<OperationResult> results, @Nullable SnapshotOperationResults source, @Nullable CopyLocation copy) {
+    List<OperationResult> results,
+    @Nullable SnapshotOperationResults source,
+    @Nullable CopyLocation copy) {
   /// The location of a new copy.
   ///
   /// @param sourcePool the source's pool as a target argument, for copying back

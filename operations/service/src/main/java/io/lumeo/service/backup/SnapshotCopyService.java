@@ -1,7 +1,7 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressKind;
@@ -39,12 +39,14 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   /// @param name of the copy; null for that of the snapshot
   /// @throws StorageSystemException if the source does not exist or is busy, or the transfer fails
   /// @throws IOException if the pool cannot be created or the audit log cannot be written
-  public SnapshotCopyReport copy(VolumeLookup source, SnapshotCopyDestination destination, @Nullable String name)
+  public SnapshotCopyReport copy(
+      VolumeLookup source, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name);
   }
 
-  SnapshotCopyReport copy(ResolvedSnapshot found, SnapshotCopyDestination destination, @Nullable String name)
+  SnapshotCopyReport copy(
+      ResolvedSnapshot found, SnapshotCopyDestination destination, @Nullable String name)
       throws StorageSystemException, IOException {
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {

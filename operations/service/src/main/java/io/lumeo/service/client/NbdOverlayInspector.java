@@ -27,7 +27,10 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
 
   @Override
   public SnapshotInspectionReport inspect(
-      String inspection, BlockDevice device, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      BlockDevice device,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException, IOException {
     try (var scratch = createTemporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);

@@ -113,7 +113,8 @@ public final class PoolServerClient {
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
           list(
-              SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after), NbdExportView.class);
+              SYSTEM + "/exports?limit=" + PAGE_SIZE + "&after=" + encode(after),
+              NbdExportView.class);
       all.addAll(page);
       if (page.size() < PAGE_SIZE) {
         return all;

@@ -22,9 +22,9 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceRangeChannel;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.CloneBasedInspector;
+import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
-import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import io.lumeo.storage.plan.Change;
@@ -131,7 +131,8 @@ record RemotePoolStorageSystem(
             .map(Volume::uuid)
             .collect(Collectors.toSet());
     return exclusiveBytes(snapshots, ProgressMonitor.none()).entrySet().stream()
-        .map(count -> new ReclaimableSnapshotSpace(count.getKey(), count.getValue(), count.getValue()))
+        .map(count ->
+            new ReclaimableSnapshotSpace(count.getKey(), count.getValue(), count.getValue()))
         .toList();
   }
 
@@ -272,8 +273,8 @@ record RemotePoolStorageSystem(
   }
 
   @Override
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     return inspections.apply(this).inspect(request, progress);
   }
 }

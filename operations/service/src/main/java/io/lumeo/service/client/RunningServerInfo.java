@@ -66,7 +66,8 @@ public record RunningServerInfo(
     return find(directory, HEALTH_TIMEOUT);
   }
 
-  static Optional<RunningServerInfo> find(Path directory, Duration healthTimeout) throws IOException {
+  static Optional<RunningServerInfo> find(Path directory, Duration healthTimeout)
+      throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       var written = read(dir, directory);
       return written.isPresent() && written.get().isAlive(dir, directory, healthTimeout)

@@ -51,7 +51,9 @@ public final class ServedPoolMarker {
       return marked;
     }
     var own = own(files);
-    return own.isPresent() && RunningServerInfo.find(own.get()).isPresent() ? own : Optional.empty();
+    return own.isPresent() && RunningServerInfo.find(own.get()).isPresent()
+        ? own
+        : Optional.empty();
   }
 
   /// Ignores the marker of a killed server, since the directory may serve another pool by now, and

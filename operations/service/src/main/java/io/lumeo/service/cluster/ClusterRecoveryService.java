@@ -151,7 +151,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     if (inPlace) {
       cluster.context().confirm("files from the backup will be replaced by newer uploads");
     }
-    var options = new ClusterFileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
+    var options =
+        new ClusterFileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
     try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
       var administration = cluster.administration();

@@ -2,9 +2,9 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;

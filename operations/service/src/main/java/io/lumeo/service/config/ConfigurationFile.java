@@ -77,7 +77,8 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// The directory of the pool whose own configuration this is.
   private Optional<Path> pool() {
     return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
-        .filter(dir -> path.endsWith(PoolConfigFiles.FILE) && PoolDirectoryLocator.containsPool(dir));
+        .filter(
+            dir -> path.endsWith(PoolConfigFiles.FILE) && PoolDirectoryLocator.containsPool(dir));
   }
 
   /// Reads the configuration. Returns empty if it is given as `none` or the default file does not

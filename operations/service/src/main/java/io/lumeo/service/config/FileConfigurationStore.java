@@ -104,7 +104,8 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   /// @param before the files that `sources` were derived from
   /// @throws StorageException.Busy if those were modified concurrently
   @Override
-  public Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
+  public Version replace(
+      List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException {
     var locks = new PoolLockManager(file.parse(sources).state());
     try (var _ = locks.acquire("configuration", file.path().toString())) {

@@ -91,7 +91,8 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
     }
     var source = context.file();
     var archive =
-        StateBackupArchive.backUp(source.path(), source.read(), context.environment().secrets(), file);
+        StateBackupArchive.backUp(
+            source.path(), source.read(), context.environment().secrets(), file);
     return new StateBackupResult(file.toString(), archive.files(), archive.bytes());
   }
 

@@ -46,8 +46,8 @@ public final class PoolConfigFiles {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
-  /// The configuration in [a cluster's directory][PoolDirectoryLocator#containsCluster], whose first
-  /// host is the cluster.
+  /// The configuration in [a cluster's directory][PoolDirectoryLocator#containsCluster], whose
+  /// first host is the cluster.
   ///
   /// @throws StorageException.Denied if another user could have written it
   public static Configuration readOfCluster(Path directory) throws IOException {
@@ -134,7 +134,8 @@ public final class PoolConfigFiles {
     try (var directory = TrustedDirectory.open(pool)) {
       directory.createDirectory(STATE, "rwx------");
       if (directory.isShared()) {
-        directory.createDirectory(INCLUDE_DIRECTORY, "rwxr-xr-x"); // otherwise another user could create it later
+        directory.createDirectory(
+            INCLUDE_DIRECTORY, "rwxr-xr-x"); // otherwise another user could create it later
       }
       requireOwn(directory);
       if (!directory.exists(FILE) || directory.check(FILE).size() == 0) {

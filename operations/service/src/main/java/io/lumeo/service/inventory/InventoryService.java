@@ -139,7 +139,8 @@ public record InventoryService(LocalServiceContext context) {
   /// Reads a system while it is kept open.
   @FunctionalInterface
   interface InventoryQuery<T> {
-    T of(ResolvedStorageSystem target, VolumeNameResolver names) throws StorageSystemException, IOException;
+    T of(ResolvedStorageSystem target, VolumeNameResolver names)
+        throws StorageSystemException, IOException;
   }
 
   <T> T read(StorageAddress address, InventoryQuery<T> query)

@@ -280,7 +280,8 @@ public final class VolumeLister {
     };
   }
 
-  private Map<String, Count> count(ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes)
+  private Map<String, Count> count(
+      ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes)
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     try (var progress = context.progress(ProgressKind.STEPS)) {

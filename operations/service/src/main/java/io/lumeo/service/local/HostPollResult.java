@@ -41,7 +41,8 @@ public record HostPollResult(PollResult result, @Nullable StorageSystemException
           new PollResult.Success(host, time.instant(), inventory, List.of(), cost), null);
     } catch (StorageSystemException failure) {
       var reason = String.valueOf(failure.getMessage());
-      return new HostPollResult(new PollResult.Failure(host, time.instant(), reason, null), failure);
+      return new HostPollResult(
+          new PollResult.Failure(host, time.instant(), reason, null), failure);
     }
   }
 

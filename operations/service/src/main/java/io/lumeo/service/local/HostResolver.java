@@ -288,7 +288,8 @@ public final class HostResolver {
             .<StorageSystem>map(access ->
                 new PoolStorageSystem(
                     name, access, new NbdOverlayInspector(inspector), state, time, random))
-            .orElseGet(() -> new DirectoryPoolStorageSystem(name, pool, inspector, state, time, random));
+            .orElseGet(
+                () -> new DirectoryPoolStorageSystem(name, pool, inspector, state, time, random));
     return new ManagedHost(settings, system, instrumented);
   }
 

@@ -4,11 +4,11 @@ import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.InstallationId;
+import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.JobRunContext;
-import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.RedactedSecretRegistry;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
@@ -63,7 +63,8 @@ public final class LocalStateSession implements ChangeService.OpenRecorder, Stat
       isAgentRunning = StateDatabase.ownerPid(location).isPresent();
       database = isAgentRunning ? StateDatabase.openShared(location) : StateDatabase.open(location);
       resources.push(database::close);
-      var secrets = new RedactedSecretRegistry(environment.secrets()); // redacted as the agent would
+      var secrets =
+          new RedactedSecretRegistry(environment.secrets()); // redacted as the agent would
       secrets.register(configuration);
       audit =
           AuditLog.open(

@@ -12,7 +12,10 @@ record MultiHostVolumeInspector(VolumeFileSystemInspector local, HostConnector c
     implements VolumeFileSystemInspector {
   @Override
   public SnapshotInspectionReport inspect(
-      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      String address,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     return local.inspect(inspection, address, request, progress);
   }

@@ -28,7 +28,10 @@ public record NbdVolumeInspector(HostCommandRunner host, Path directory)
 
   @Override
   public SnapshotInspectionReport inspect(
-      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      String address,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     try (var volume =
         AttachedVolume.attach(host, deviceDirectory(inspection), address, request.sectorBytes())) {

@@ -28,7 +28,10 @@ record OwnerWarningInspector(Path pool, VolumeFileSystemInspector inspector, Con
 
   @Override
   public SnapshotInspectionReport inspect(
-      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      String address,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException {
     try (var directory = TrustedDirectory.open(pool)) {
       directory

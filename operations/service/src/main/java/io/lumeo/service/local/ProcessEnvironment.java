@@ -59,10 +59,14 @@ public record ProcessEnvironment(
         .apply("LUMEO_DIR")
         .map(Path::of)
         .or(() ->
-            environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectoryLocator::poolIn));
+            environment
+                .apply(WORKING_DIRECTORY)
+                .map(Path::of)
+                .flatMap(PoolDirectoryLocator::poolIn));
   }
 
-  /// The reason why [#poolDirectory] is [untrusted][PoolDirectoryLocator#untrustedReason], if it is.
+  /// The reason why [#poolDirectory] is [untrusted][PoolDirectoryLocator#untrustedReason], if it
+  /// is.
   ///
   /// @throws IOException if its owner cannot be read
   public Optional<String> untrustedPoolReason() throws IOException {

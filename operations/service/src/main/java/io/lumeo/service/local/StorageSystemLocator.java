@@ -145,7 +145,10 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
       return List.of();
     }
     try {
-      return all(_ -> {}).stream().map(ResolvedStorageSystem::prefix).filter(it -> !it.isEmpty()).toList();
+      return all(_ -> {}).stream()
+          .map(ResolvedStorageSystem::prefix)
+          .filter(it -> !it.isEmpty())
+          .toList();
     } catch (StorageSystemException | IOException _) {
       return List.of(); // only a hint is lost; the original error is still reported
     }
@@ -234,7 +237,8 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     return configuration.map(Configuration::hosts).orElse(List.of());
   }
 
-  private ResolvedStorageSystem located(String prefix, HostEntry host) throws StorageSystemException {
+  private ResolvedStorageSystem located(String prefix, HostEntry host)
+      throws StorageSystemException {
     var systems = new HostResolver(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());

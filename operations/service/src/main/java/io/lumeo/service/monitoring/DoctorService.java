@@ -73,7 +73,10 @@ public record DoctorService(LocalServiceContext context) {
     return new DoctorResult(
         merge(examinations),
         examined,
-        all.stream().map(ResolvedStorageSystem::name).filter(one -> !examined.contains(one)).toList(),
+        all.stream()
+            .map(ResolvedStorageSystem::name)
+            .filter(one -> !examined.contains(one))
+            .toList(),
         first);
   }
 

@@ -77,7 +77,8 @@ public final class ForecastService implements AutoCloseable {
     if (address != null && !address.path().isEmpty()) {
       object = uuid(polled.getFirst().names(), address);
     }
-    return HostPollResult.results(polled.stream().map(StorageSystemForecast::inventory).toList(), polls);
+    return HostPollResult.results(
+        polled.stream().map(StorageSystemForecast::inventory).toList(), polls);
   }
 
   /// A sentence for each volume whose load approaches its measured limit.
@@ -211,7 +212,8 @@ public final class ForecastService implements AutoCloseable {
   ///
   /// @return the polls that count, without failures of unconfigured systems: this host may have no
   ///   LVM
-  private List<HostPollResult> forecast(List<ResolvedStorageSystem> systems, List<StorageSystemForecast> hosts)
+  private List<HostPollResult> forecast(
+      List<ResolvedStorageSystem> systems, List<StorageSystemForecast> hosts)
       throws StorageSystemException, IOException {
     var configured = new ArrayList<ConfiguredSystem>();
     for (var system : systems) {
@@ -270,7 +272,8 @@ public final class ForecastService implements AutoCloseable {
     throw unknown(address);
   }
 
-  private static List<StorageSystemForecast> measured(List<StorageSystemForecast> hosts) throws StorageException {
+  private static List<StorageSystemForecast> measured(List<StorageSystemForecast> hosts)
+      throws StorageException {
     var measured = hosts.stream().filter(host -> host.history().isPresent()).toList();
     if (measured.isEmpty()) {
       throw new StorageException.NotFound(

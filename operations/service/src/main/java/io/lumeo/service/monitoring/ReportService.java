@@ -51,7 +51,10 @@ public record ReportService(LocalServiceContext context) {
     }
     try (var database = state.get()) {
       var hosts = context.open(read, read.hosts());
-      var polls = HostPollResult.all(hosts, environment.time()).stream().map(HostPollResult::result).toList();
+      var polls =
+          HostPollResult.all(hosts, environment.time()).stream()
+              .map(HostPollResult::result)
+              .toList();
       var data =
           new OnDemandMonitoring(read, database, polls).report(settings, period, context.now());
       if (!context.isAgentRunning(read)) {

@@ -1,8 +1,8 @@
 package io.lumeo.service.policy;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -44,7 +44,8 @@ public record MaintenanceService(LocalServiceContext context) {
                 var inventory = host.system().inventory();
                 var now = context.now();
                 var forecasts = session.forecasts(host, inventory, now);
-                var growth = new AutoExtendRun(new JobRunContext(host, state, forecasts, () -> false));
+                var growth =
+                    new AutoExtendRun(new JobRunContext(host, state, forecasts, () -> false));
                 return OperationResult.of(host.name(), growth.run(inventory));
               });
     }

@@ -1,7 +1,7 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.CommandHook;

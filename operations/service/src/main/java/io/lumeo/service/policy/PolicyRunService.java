@@ -4,10 +4,10 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendExplanation;
+import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
-import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.RemedyAction;
@@ -132,7 +132,8 @@ public record PolicyRunService(ServiceContext context) {
     return results;
   }
 
-  private static Stream<OperationResult> results(ManagedHost host, String verb, JobRunReport report) {
+  private static Stream<OperationResult> results(
+      ManagedHost host, String verb, JobRunReport report) {
     return OperationResult.of(host.name(), report).stream().map(result -> result.withVerb(verb));
   }
 }

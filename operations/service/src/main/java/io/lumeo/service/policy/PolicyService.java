@@ -1,10 +1,10 @@
 package io.lumeo.service.policy;
 
 import io.lumeo.agent.JobRunHistory;
-import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.agent.runs.UpcomingPolicyRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
@@ -151,9 +151,10 @@ public record PolicyService(ServiceContext context) {
             : List.of(find(configuration, id));
     var now = context.now();
     var runs = new ArrayList<UpcomingPolicyRun>();
-    all.forEach(
-        resolved -> runs.addAll(UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), now, count)));
-    runs.sort(Comparator.comparing(UpcomingPolicyRun::due).thenComparing(UpcomingPolicyRun::policy));
+    all.forEach(resolved ->
+        runs.addAll(UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), now, count)));
+    runs.sort(
+        Comparator.comparing(UpcomingPolicyRun::due).thenComparing(UpcomingPolicyRun::policy));
     return runs;
   }
 
@@ -361,7 +362,9 @@ public record PolicyService(ServiceContext context) {
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {
-    return UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), context.now(), 1).getFirst().due();
+    return UpcomingPolicyRun.of(resolved.id(), resolved.timetable(), context.now(), 1)
+        .getFirst()
+        .due();
   }
 
   private static List<String> format(List<VolumeSelector> selectors) {

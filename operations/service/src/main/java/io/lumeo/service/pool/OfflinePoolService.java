@@ -14,11 +14,11 @@ import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolLocation;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import io.lumeo.thin.repair.PoolMetadataRecovery;
 import io.lumeo.thin.repair.PoolMetadataRecoveryReport;
 import io.lumeo.thin.repair.PoolMetadataRecoveryReport.DataLoss;
-import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -189,7 +189,8 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
 
   private interface RebuildStep {
     PoolMetadataRecoveryReport run(
-        PoolMetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
+        PoolMetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress)
+        throws IOException;
   }
 
   private PoolMetadataRecoveryReport rebuild(

@@ -50,7 +50,8 @@ public record VolumeGroupService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult monitor(StorageAddress address) throws StorageSystemException, IOException {
+  public ChangeSetResult monitor(StorageAddress address)
+      throws StorageSystemException, IOException {
     var path = address.path();
     return ChangeRunner.runOne(
         context,

@@ -74,7 +74,8 @@ record AgentConfigurationStore(AgentFacade managed, String actor) implements Con
   }
 
   @Override
-  public Version replace(List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
+  public Version replace(
+      List<ConfigSourceFile> before, List<ConfigSourceFile> sources, String reason)
       throws IOException {
     parse(sources);
     managed.files().replace(sources);

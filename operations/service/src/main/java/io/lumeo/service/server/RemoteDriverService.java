@@ -20,8 +20,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/// The server side of `RemotePoolStorageSystem`: the driver of the served pool, for other processes. It
-/// applies only plans that it has made itself. Thread-safe.
+/// The server side of `RemotePoolStorageSystem`: the driver of the served pool, for other
+/// processes. It applies only plans that it has made itself. Thread-safe.
 public final class RemoteDriverService {
 
   /// Older plans are evicted and must be recreated.

@@ -1,8 +1,8 @@
 package io.lumeo.service.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.PoolAllocationView;
 import io.lumeo.pools.NbdExportView;
+import io.lumeo.pools.PoolAllocationView;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.pools.ThinPoolView;

@@ -2,8 +2,8 @@ package io.lumeo.service.server;
 
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.JobRunContext;
+import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.ChangeAuthor;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
@@ -35,7 +35,10 @@ import java.util.random.RandomGenerator;
 ///
 /// @param host restricts requests about all hosts to this one
 public record ServerServiceContext(
-    StorageSystemRegistry systems, ChangeAuthor author, UserInteraction requester, Optional<String> host)
+    StorageSystemRegistry systems,
+    ChangeAuthor author,
+    UserInteraction requester,
+    Optional<String> host)
     implements ServiceContext {
   public ServerServiceContext withHost(Optional<String> only) {
     return new ServerServiceContext(systems, author, requester, only);

@@ -39,7 +39,8 @@ public final class StorageSystemRegistry {
 
   /// @param pool the served pool, used where the configuration has no host with its directory
   /// @param state the state directory of that pool
-  public StorageSystemRegistry(Optional<AgentFacade> managed, Optional<ManagedHost> pool, Path state) {
+  public StorageSystemRegistry(
+      Optional<AgentFacade> managed, Optional<ManagedHost> pool, Path state) {
     this.state = state;
 
     this.managed = managed;
@@ -135,7 +136,10 @@ public final class StorageSystemRegistry {
   /// @throws StorageSystemException if the scan fails
   /// @throws IOException if the system has not been polled yet
   public Map<String, Count> count(
-      RegisteredStorageSystem member, Inventory inventory, Set<String> volumes, ProgressMonitor progress)
+      RegisteredStorageSystem member,
+      Inventory inventory,
+      Set<String> volumes,
+      ProgressMonitor progress)
       throws StorageSystemException, IOException {
     var bytes = member.setup().system().exclusiveBytes(volumes, progress);
     var counts = ExclusiveSizeCache.at(bytes, now());

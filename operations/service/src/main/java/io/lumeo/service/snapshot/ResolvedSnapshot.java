@@ -72,7 +72,8 @@ public record ResolvedSnapshot(
   }
 
   /// The audited operations of its system, in the caller's name.
-  SnapshotOperations operations(ServiceContext context, StateDatabaseSession workspace) throws IOException {
+  SnapshotOperations operations(ServiceContext context, StateDatabaseSession workspace)
+      throws IOException {
     var author = context.author();
     var changes =
         workspace.changes().guardedBy(ManualChangeChecks.of(context, host, configuration));

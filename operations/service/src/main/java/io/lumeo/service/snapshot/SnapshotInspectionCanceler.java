@@ -1,8 +1,8 @@
 package io.lumeo.service.snapshot;
 
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.service.ProgressKind;
 import io.lumeo.service.CloseableProgressMonitor;
+import io.lumeo.service.ProgressKind;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
 import java.time.Duration;

@@ -8,4 +8,5 @@ import java.util.List;
 ///
 /// @param snapshot the resolved snapshot
 /// @param name its address
-public record SnapshotOperationResults(Volume snapshot, String name, List<OperationResult> results) {}
+public record SnapshotOperationResults(
+    Volume snapshot, String name, List<OperationResult> results) {}

@@ -73,7 +73,8 @@ public record SnapshotRestoreService(ServiceContext context) {
   /// @throws StorageSystemException if the snapshot cannot be mounted or the directory is unusable
   /// @throws IOException if the audit log cannot be written
   /// @throws InterruptedException if the thread is interrupted
-  public SnapshotOperationResults files(StorageAddress address, List<String> files, @Nullable String to)
+  public SnapshotOperationResults files(
+      StorageAddress address, List<String> files, @Nullable String to)
       throws StorageSystemException, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
@@ -194,7 +195,8 @@ public record SnapshotRestoreService(ServiceContext context) {
     }
   }
 
-  private static OperationResult toResult(ResolvedSnapshot found, SnapshotInspectionReport inspection) {
+  private static OperationResult toResult(
+      ResolvedSnapshot found, SnapshotInspectionReport inspection) {
     var failures =
         inspection.checks().stream()
             .filter(check -> !check.passed())
@@ -204,6 +206,7 @@ public record SnapshotRestoreService(ServiceContext context) {
     var message = String.join("; ", Stream.concat(failures.stream(), copied.stream()).toList());
     return failures.isEmpty()
         ? found.done(message)
-        : OperationResult.of(found.system(), found.name(), new JobActionResult.Failed(message, false));
+        : OperationResult.of(
+            found.system(), found.name(), new JobActionResult.Failed(message, false));
   }
 }

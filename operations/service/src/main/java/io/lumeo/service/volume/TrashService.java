@@ -58,7 +58,8 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the caller declines or the audit log cannot be written
-  public ChangeSetResult delete(List<VolumeLookup> refs) throws StorageSystemException, IOException {
+  public ChangeSetResult delete(List<VolumeLookup> refs)
+      throws StorageSystemException, IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
@@ -71,7 +72,8 @@ public record TrashService(ServiceContext context) {
   /// @throws StorageSystemException if the object does not exist, or the change is rejected or
   ///   fails
   /// @throws IOException if the configuration or the audit log is inaccessible
-  public ChangeSetResult restore(StorageAddress address) throws StorageSystemException, IOException {
+  public ChangeSetResult restore(StorageAddress address)
+      throws StorageSystemException, IOException {
     return ChangeRunner.run(
         context,
         address.system(),

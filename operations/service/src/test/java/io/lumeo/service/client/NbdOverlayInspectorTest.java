@@ -53,9 +53,11 @@ class NbdOverlayInspectorTest {
         .isInstanceOf(StorageException.Failed.class);
   }
 
-  private SnapshotInspectionReport inspect(long scratchBytes) throws StorageSystemException, IOException {
+  private SnapshotInspectionReport inspect(long scratchBytes)
+      throws StorageSystemException, IOException {
     return new NbdOverlayInspector(
-            (_, address, _, _) -> new SnapshotInspectionReport(List.of(replayLog(address)), List.of()),
+            (_, address, _, _) ->
+                new SnapshotInspectionReport(List.of(replayLog(address)), List.of()),
             scratchBytes)
         .inspect("one", volume, REQUEST, ProgressMonitor.none());
   }

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.benchmarks.BenchmarkProgressLog;
 import io.lumeo.benchmarks.BenchmarkThreads;
 import io.lumeo.cluster.files.ClusterFileStore;
-import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
@@ -74,7 +74,8 @@ final class LumeoFileCluster implements FileClusterUnderTest {
   @Override
   public long list(String directory) throws IOException {
     long count = 0;
-    for (var query = FileListingQuery.of(FileListingQuery.Scope.CURRENT, directory + "/", ""); query != null; ) {
+    for (var query = FileListingQuery.of(FileListingQuery.Scope.CURRENT, directory + "/", "");
+        query != null; ) {
       var page = files().list(query);
       count += page.files().size();
       query = page.next();

@@ -3,18 +3,18 @@ package io.lumeo.compatibility.ceph;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AgentState;
+import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.ProblemStore;
-import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.SecretRedactor;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.configuration.ConfigParseResult;
@@ -67,7 +67,12 @@ class CephForecastIT {
     var host = CommandTranscript.read(RepositoryPaths.root().resolve(RECORDED)).replay();
     var system =
         CephDriver.openOnHost(
-            host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeFileSystemInspector.NONE);
+            host,
+            "big",
+            Map.of("pools", "example"),
+            state,
+            () -> NOW,
+            VolumeFileSystemInspector.NONE);
     var setup = new ManagedHost(configuration.hosts().getFirst(), system, host);
     var seen =
         new PollResult.Success(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);

@@ -63,7 +63,8 @@ class ClusterBackupInABucketIT {
       cluster.stop("master-1");
       cluster.stop("datanode-1");
       assertThat(lumeo(restoreMaster).stderr()).contains("existing state");
-      BackupWorkDirectories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
+      BackupWorkDirectories.delete(
+          cluster.layout().node("master-1").dataDirectory().resolve("raft"));
       BackupWorkDirectories.delete(
           cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");

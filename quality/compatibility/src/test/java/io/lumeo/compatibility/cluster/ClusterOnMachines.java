@@ -92,7 +92,8 @@ final class ClusterOnMachines implements AutoCloseable {
 
   ClusterStatus status() throws IOException {
     return admin()
-        .call(new ClusterAdminRequest.GetStatus(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+        .call(
+            new ClusterAdminRequest.GetStatus(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   void start(String node) {

@@ -286,7 +286,10 @@ class FailureTimesIT {
     var own =
         cluster
             .admin()
-            .call(cluster.endpoint(master), new ClusterAdminRequest.GetStatus(true), Duration.ofSeconds(2))
+            .call(
+                cluster.endpoint(master),
+                new ClusterAdminRequest.GetStatus(true),
+                Duration.ofSeconds(2))
             .masters();
     return own.leader() != null && own.appliedIndex() >= appliedIndex;
   }

@@ -81,8 +81,7 @@ class FaultRoundsIT {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own timeout
-  void flushedDataSurvivesAndNoReadIsStale(
-      @TempDir(factory = TmpfsTempDirFactory.class) Path dir)
+  void flushedDataSurvivesAndNoReadIsStale(@TempDir(factory = TmpfsTempDirFactory.class) Path dir)
       throws IOException, StorageSystemException {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
@@ -259,7 +258,8 @@ class FaultRoundsIT {
         () -> assertThat(written.getAsBoolean()).as("durable writes " + when).isTrue());
   }
 
-  private static List<ExtentMapEntry> slots(String uuid, ClusterOnMachines cluster) throws IOException {
+  private static List<ExtentMapEntry> slots(String uuid, ClusterOnMachines cluster)
+      throws IOException {
     var list = new ClusterAdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS);
     return cluster.admin().call(list).extents().stream().map(extent -> extent.slot()).toList();
   }
@@ -301,7 +301,11 @@ class FaultRoundsIT {
   }
 
   private static void readReplicas(
-      ClusterOnMachines cluster, RegisterClients clients, ExtentMapEntry slot, long before, long after)
+      ClusterOnMachines cluster,
+      RegisterClients clients,
+      ExtentMapEntry slot,
+      long before,
+      long after)
       throws IOException {
     for (var replica : slot.current()) {
       for (int block : clients.blocksIn(slot.index())) {

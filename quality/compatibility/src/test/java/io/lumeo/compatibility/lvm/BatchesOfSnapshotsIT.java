@@ -93,7 +93,8 @@ class BatchesOfSnapshotsIT {
     var batch = new ArrayList<ThinPool.SnapshotPair>();
     for (int id = 2; id < SNAPSHOTS + 2; id++) {
       batch.add(
-          new ThinPool.SnapshotPair(new ThinDeviceId(id), new ThinDeviceId(id % 2 == 0 ? ORIGIN : OTHER)));
+          new ThinPool.SnapshotPair(
+              new ThinDeviceId(id), new ThinDeviceId(id % 2 == 0 ? ORIGIN : OTHER)));
     }
     pool.createSnapshots(batch);
     assertThat(pool.status().snapshotTime()).isEqualTo(ticks + 1);

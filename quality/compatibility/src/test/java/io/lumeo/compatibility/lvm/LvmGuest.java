@@ -29,8 +29,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/// A guest with the volume group `vg` on its first disk, managed by an [LvmStorageSystem], with support
-/// for background writers.
+/// A guest with the volume group `vg` on its first disk, managed by an [LvmStorageSystem], with
+/// support for background writers.
 public final class LvmGuest implements AutoCloseable {
   public static final long MIB = 1 << 20;
 
@@ -105,7 +105,8 @@ public final class LvmGuest implements AutoCloseable {
     return directory;
   }
 
-  public static LvmStorageSystem system(CommandRunner commands, Path directory, int reservePercent) {
+  public static LvmStorageSystem system(
+      CommandRunner commands, Path directory, int reservePercent) {
     return new LvmStorageSystem(
         "guest",
         commands,

@@ -110,8 +110,7 @@ class LvmPoolsIT {
   }
 
   /// Writes to a full pool in queue mode block without error until the pool is extended.
-  private static void fullPoolResumesAfterExtension(LvmGuest guest)
-      throws StorageSystemException {
+  private static void fullPoolResumesAfterExtension(LvmGuest guest) throws StorageSystemException {
     guest.shell(
         """
         lvchange --errorwhenfull n vg/pool

@@ -45,7 +45,8 @@ class TuningIT {
   void chunkSizesAreCompared() throws IOException, StorageSystemException {
     var chunks =
         study(
-            (tuner, _) -> tuner.chunkSize(new BenchmarkScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
+            (tuner, _) ->
+                tuner.chunkSize(new BenchmarkScratchLocation.ExistingGroup("vg"), CHUNKS, EFFORT),
             "chunk-size",
             TuningTables::chunks);
     assertThat(chunks.recommendations()).hasSize(3);
@@ -60,7 +61,8 @@ class TuningIT {
   void theCostOfSnapshotsIsMeasured() throws IOException, StorageSystemException {
     var snapshots =
         study(
-            (tuner, _) -> tuner.snapshotCost(new BenchmarkScratchLocation.ExistingGroup("vg"), EFFORT),
+            (tuner, _) ->
+                tuner.snapshotCost(new BenchmarkScratchLocation.ExistingGroup("vg"), EFFORT),
             "snapshot-cost",
             TuningTables::snapshots);
     assertThat(snapshots.recommendations()).hasSize(2);

@@ -56,8 +56,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   }
 
   @Test
-  void vmDiskPartitionsAreVerifiedAndFilesRestored(@TempDir Path out)
-      throws Exception {
+  void vmDiskPartitionsAreVerifiedAndFilesRestored(@TempDir Path out) throws Exception {
     served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
     var machine = served.system().inventory().volume("pool/machine").orElseThrow();
     ExternalTool.named("nbdcopy")

@@ -2,9 +2,9 @@ package io.lumeo.copies.buckets;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
-import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.copies.TargetSpaceChecker;
 import io.lumeo.copies.ZeroRangeVerifier;
 import io.lumeo.storage.Inventory;

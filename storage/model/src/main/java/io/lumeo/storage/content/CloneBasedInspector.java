@@ -40,7 +40,10 @@ public final class CloneBasedInspector {
     ///
     /// @throws StorageSystemException if the clone cannot be attached or inspected
     SnapshotInspectionReport inspectClone(
-        String inspection, Volume clone, SnapshotInspectionRequest request, ProgressMonitor progress)
+        String inspection,
+        Volume clone,
+        SnapshotInspectionRequest request,
+        ProgressMonitor progress)
         throws StorageSystemException;
   }
 
@@ -75,8 +78,8 @@ public final class CloneBasedInspector {
   /// Clones the snapshot, inspects the clone and removes it.
   ///
   /// @throws StorageSystemException if the clone cannot be created, inspected or removed
-  public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress)
-      throws StorageSystemException {
+  public SnapshotInspectionReport inspect(
+      SnapshotInspectionRequest request, ProgressMonitor progress) throws StorageSystemException {
     var name = PREFIX + ids.get().shortId();
     var plan =
         system.plan(

@@ -25,7 +25,10 @@ public interface VolumeFileSystemInspector {
   /// @param address the NBD URI of the volume, which may be written to
   /// @throws StorageSystemException if the volume cannot be attached or inspected
   SnapshotInspectionReport inspect(
-      String inspection, String address, SnapshotInspectionRequest request, ProgressMonitor progress)
+      String inspection,
+      String address,
+      SnapshotInspectionRequest request,
+      ProgressMonitor progress)
       throws StorageSystemException;
 
   /// An inspector for the host on which a driver serves its volumes. Does not contact the host.

@@ -258,7 +258,9 @@ public final class RemedyAdvisor {
   /// A volume's exclusive bytes, if its system or the agent has measured them.
   private Optional<Long> exclusiveBytes(Volume volume) {
     return Optional.ofNullable(volume.attributes().exclusiveBytes())
-        .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(ReclaimableSnapshotSpace::uniqueBytes));
+        .or(() ->
+            Optional.ofNullable(spaces.get(volume.uuid()))
+                .map(ReclaimableSnapshotSpace::uniqueBytes));
   }
 
   private boolean hasNewer(Volume snapshot) {

@@ -32,7 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CloneBasedInspectorTest {
   private static final PlanId ID = PlanId.generate(Instant.EPOCH, new Random(1));
-  private static final SnapshotInspectionReport RESULT = new SnapshotInspectionReport(List.of(), List.of());
+  private static final SnapshotInspectionReport RESULT =
+      new SnapshotInspectionReport(List.of(), List.of());
   private static final SnapshotInspectionRequest REQUEST =
       new SnapshotInspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
 
@@ -142,7 +143,8 @@ class CloneBasedInspectorTest {
     }
 
     @Override
-    public SnapshotInspectionReport inspect(SnapshotInspectionRequest request, ProgressMonitor progress) {
+    public SnapshotInspectionReport inspect(
+        SnapshotInspectionRequest request, ProgressMonitor progress) {
       throw new AssertionError();
     }
   }

@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
@@ -87,7 +87,9 @@ final class FileGarbageCollector {
       return ClusterFutures.done();
     }
     var step =
-        page.due() ? propose(new ClusterFileChange.ExpireVersions(after)) : term.sleep(Duration.ZERO);
+        page.due()
+            ? propose(new ClusterFileChange.ExpireVersions(after))
+            : term.sleep(Duration.ZERO);
     var rest = new CompletableFuture<Ack>();
     // Completes in a new task, because chaining thousands of pages could overflow the stack.
     term.onComplete(
@@ -99,7 +101,8 @@ final class FileGarbageCollector {
 
   private CompletableFuture<Ack> abortIdleUploads() {
     var uploads = files().idleUploads(term.loop().now());
-    return proposeAll(uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
+    return proposeAll(
+        uploads.stream().map(id -> new ClusterFileChange.AbortUpload(id, true)).toList());
   }
 
   private CompletableFuture<Ack> sweep() {

@@ -2,8 +2,8 @@ package io.lumeo.cluster.master.files;
 
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
 import io.lumeo.cluster.metadata.FileMetadataView;
-import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth;
 import io.lumeo.cluster.protocol.files.ClusterFileHealth.State;
 import io.lumeo.cluster.protocol.files.FileSegment;
@@ -47,7 +47,8 @@ final class FileHealthEvaluator {
       missing.addAll(segmentHealth.missingFragments());
     }
     var named = missing.stream().limit(MAX_LISTED_FRAGMENTS).toList();
-    return new ClusterFileHealth(file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
+    return new ClusterFileHealth(
+        file.id(), file.path(), worst, erasureCodedBytes, lostBytes, named);
   }
 
   ClusterFileRequest.UnhealthyFilePage listUnhealthy(long afterId) {
@@ -73,7 +74,10 @@ final class FileHealthEvaluator {
       return new SegmentHealth(state(up, 1, segment.redundancy().replicas()), false, List.of());
     }
     var missing =
-        stripe.fragments().stream().filter(it -> upReplicas(it) == 0).map(ExtentMapEntry::pid).toList();
+        stripe.fragments().stream()
+            .filter(it -> upReplicas(it) == 0)
+            .map(ExtentMapEntry::pid)
+            .toList();
     int all = stripe.fragments().size();
     return new SegmentHealth(state(all - missing.size(), stripe.data(), all), true, missing);
   }

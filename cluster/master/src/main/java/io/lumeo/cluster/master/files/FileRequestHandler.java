@@ -7,8 +7,8 @@ import io.lumeo.cluster.master.leader.ClusterStatusBuilder;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ErasureCodingScheduler;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
-import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.FileMetadataView;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
@@ -50,13 +50,15 @@ public final class FileRequestHandler {
     return switch (request) {
       case ClusterFileRequest.ApplyChange(var id, var change) -> change(id, change);
       case ClusterFileRequest.Head(var path) -> read(files -> versionReply(files.head(path)));
-      case ClusterFileRequest.GetVersion(var id, _) -> read(files -> versionReply(files.version(id)));
+      case ClusterFileRequest.GetVersion(var id, _) ->
+          read(files -> versionReply(files.version(id)));
       case ClusterFileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
       case ClusterFileRequest.LocateSpans(var id, var position) -> locate(id, position);
       case ClusterFileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
       case ClusterFileRequest.ListUploads page ->
           read(files -> new ClusterFileRequest.UploadPage(files.uploads(page)));
-      case ClusterFileRequest.ListRules _ -> read(files -> new ClusterFileRequest.RuleList(files.rules()));
+      case ClusterFileRequest.ListRules _ ->
+          read(files -> new ClusterFileRequest.RuleList(files.rules()));
       case ClusterFileRequest.GetProperty(var key) ->
           read(files -> new ClusterFileRequest.PropertyValue(files.property(key).orElse(null)));
       case ClusterFileRequest.ListProperties page -> read(files -> files.properties(page));
@@ -90,7 +92,8 @@ public final class FileRequestHandler {
     };
   }
 
-  private CompletableFuture<ClusterFileRequest.ChangeReply> change(long id, ClusterFileChange change) {
+  private CompletableFuture<ClusterFileRequest.ChangeReply> change(
+      long id, ClusterFileChange change) {
     var at = term.loop().now();
     return term.propose(new ClusterMetadataCommand.ChangeFiles(id, change, at))
         .thenApply(applied -> {

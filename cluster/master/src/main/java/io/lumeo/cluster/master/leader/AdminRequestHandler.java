@@ -3,14 +3,14 @@ package io.lumeo.cluster.master.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.membership.MembershipManager;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.repair.Rebalancer;
 import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -87,16 +87,19 @@ public final class AdminRequestHandler {
       case ClusterAdminRequest.AddMaster(var member) -> membership.addMaster(member);
       case ClusterAdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
       case ClusterAdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
-      case ClusterAdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
+      case ClusterAdminRequest.LimitRepair(var bytesPerSecond) ->
+          rebalancer.setLimit(bytesPerSecond);
       case ClusterAdminRequest.Revoke(var peer) -> new NodeEnrollmentService(term).revoke(peer);
       case ClusterAdminRequest.ListEnrolledPeers(var known) ->
           completedFuture(new NodeEnrollmentService(term).list(known));
       case ClusterAdminRequest.AddToken token -> addToken(term, token);
-      case ClusterAdminRequest.BackupRequest<?> backupRequest -> backupHandler.handle(backupRequest);
+      case ClusterAdminRequest.BackupRequest<?> backupRequest ->
+          backupHandler.handle(backupRequest);
     };
   }
 
-  public static CompletableFuture<Ack> addToken(LeaderTermContext term, ClusterAdminRequest.AddToken token) {
+  public static CompletableFuture<Ack> addToken(
+      LeaderTermContext term, ClusterAdminRequest.AddToken token) {
     if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
       return ClusterException.failure(
           Code.INVALID,
@@ -104,7 +107,8 @@ public final class AdminRequestHandler {
               .formatted(MAX_TOKEN_DAYS));
     }
     var expires = term.loop().now().plus(token.validFor());
-    return term.commit(new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
+    return term.commit(
+        new ClusterMetadataCommand.AddToken(token.secretHash(), token.role(), expires));
   }
 
   public static ClusterAdminRequest.VolumePage volumes(
@@ -120,7 +124,8 @@ public final class AdminRequestHandler {
     return new ClusterAdminRequest.VolumePage(found, state.volumeChangeCount(), false);
   }
 
-  private ClusterAdminRequest.ExtentPage extents(ClusterAdminRequest.ListExtents list) throws ClusterException {
+  private ClusterAdminRequest.ExtentPage extents(ClusterAdminRequest.ListExtents list)
+      throws ClusterException {
     var volume =
         state
             .volume(list.volume())
@@ -131,13 +136,15 @@ public final class AdminRequestHandler {
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE)));
   }
 
-  private ClusterAdminRequest.ChunkPage chunks(ClusterAdminRequest.ListChunks list) throws ClusterException {
+  private ClusterAdminRequest.ChunkPage chunks(ClusterAdminRequest.ListChunks list)
+      throws ClusterException {
     if (state.node(list.node()).isEmpty()) {
       throw new ClusterException(Code.NOT_FOUND, "datanode " + list.node() + " does not exist");
     }
     var extents =
         state.extentsOn(list.node(), list.afterPid(), Math.clamp(list.limit(), 0, MAX_PAGE_SIZE));
-    return new ClusterAdminRequest.ChunkPage(extents.stream().map(AdminRequestHandler::chunk).toList());
+    return new ClusterAdminRequest.ChunkPage(
+        extents.stream().map(AdminRequestHandler::chunk).toList());
   }
 
   private ClusterAdminRequest.ChunkInfo chunk(long pid) throws ClusterException {

@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.files.FileRequestHandler;
-import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ExtentOpenBarrier;
 import io.lumeo.cluster.master.lease.ExtentOpener;
+import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ExtentRecoveryManager;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.lease.LeaseManager;
@@ -31,9 +31,9 @@ import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -46,8 +46,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The serving leader for one [LeaderTermContext]. It creates the leader's components and routes each
-/// request to one of them.
+/// The serving leader for one [LeaderTermContext]. It creates the leader's components and routes
+/// each request to one of them.
 final class ClusterActiveLeader {
   private final LeaderTermContext term;
   private final FailureDetector detector;
@@ -77,7 +77,8 @@ final class ClusterActiveLeader {
     var fencer = new ReplicaFencer(term, detector);
     var resyncCoordinator = new ResyncCoordinator(term);
     extentOpener = new ExtentOpener(term, openBarrier, fencer);
-    var drainCoordinator = new ExtentQuiesceCoordinator(term, openBarrier, leaseManager, extentOpener);
+    var drainCoordinator =
+        new ExtentQuiesceCoordinator(term, openBarrier, leaseManager, extentOpener);
     var recovery = new ExtentRecoveryManager(term, fencer, resyncCoordinator);
     var repairer = new ReplicaRepairer(term, detector, drainCoordinator, resyncCoordinator);
     reportManager = new ReplicaReportManager(term, repairer);

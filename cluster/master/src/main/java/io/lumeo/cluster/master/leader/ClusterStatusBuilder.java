@@ -111,7 +111,8 @@ public final class ClusterStatusBuilder {
     datanodes.forEach(this::checkDatanode);
     for (var datanode : datanodes) {
       if (leader.detector().isSuspected(datanode.status().node())) {
-        problems.add(ClusterProblemFactory.heartbeatsMissing(datanode.status().node(), masters.self()));
+        problems.add(
+            ClusterProblemFactory.heartbeatsMissing(datanode.status().node(), masters.self()));
       }
     }
     for (var wait : countByReason(leader.erasureCoding().waitReasons())) {
@@ -121,7 +122,8 @@ public final class ClusterStatusBuilder {
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
         problems.add(
-            ClusterProblemFactory.maintenanceOverdue(node, MaintenanceModeMonitor.OVERDUE_AFTER.toHours())));
+            ClusterProblemFactory.maintenanceOverdue(
+                node, MaintenanceModeMonitor.OVERDUE_AFTER.toHours())));
     checkPlacement(leader.rebalancer().placementViolationCount());
     var listed = leader.gatewayRegistry().list();
     listed.stream()
@@ -148,7 +150,8 @@ public final class ClusterStatusBuilder {
     int count = state.unavailableExtents() + lost.size();
     if (count > 0) {
       unreadableVolumes = names(state.unreadableVolumes(lost, MAX_NAMES + 1).stream());
-      problems.add(ClusterProblemFactory.extentsUnreadable(count, String.join(", ", unreadableVolumes)));
+      problems.add(
+          ClusterProblemFactory.extentsUnreadable(count, String.join(", ", unreadableVolumes)));
     }
   }
 
@@ -160,7 +163,8 @@ public final class ClusterStatusBuilder {
               .distinct()
               .flatMap(uuid -> state.volume(uuid).stream());
       problems.add(
-          ClusterProblemFactory.extentsUnrecoverable(stuck.size(), String.join(", ", names(volumes))));
+          ClusterProblemFactory.extentsUnrecoverable(
+              stuck.size(), String.join(", ", names(volumes))));
     }
   }
 

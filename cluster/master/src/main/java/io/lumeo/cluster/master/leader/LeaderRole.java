@@ -4,8 +4,8 @@ import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import java.util.concurrent.CompletableFuture;
 
-/// The role of an elected master during one [LeaderTermContext]: serving requests, or first restoring the
-/// state from a backup.
+/// The role of an elected master during one [LeaderTermContext]: serving requests, or first
+/// restoring the state from a backup.
 public interface LeaderRole {
   LeaderTermContext term();
 

@@ -3,10 +3,10 @@ package io.lumeo.cluster.master.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.master.Master;
-import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -91,7 +91,8 @@ public final class LeaderTermContext {
 
   /// Proposes a command. Fails if it is rejected, or with `NOT_LEADER`, in which case it may still
   /// be applied.
-  public CompletableFuture<ClusterMetadataCommandResult.Applied> propose(ClusterMetadataCommand command) {
+  public CompletableFuture<ClusterMetadataCommandResult.Applied> propose(
+      ClusterMetadataCommand command) {
     return proposalBatcher.add(command);
   }
 

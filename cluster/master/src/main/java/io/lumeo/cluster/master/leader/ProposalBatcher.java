@@ -65,7 +65,8 @@ final class ProposalBatcher {
   private void send() {
     while (inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
       var batch = nextBatch();
-      var command = new ClusterMetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
+      var command =
+          new ClusterMetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
       inFlight++;
       term.onComplete(
           term.log().propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), command)),
@@ -95,7 +96,9 @@ final class ProposalBatcher {
     inFlight--;
     for (int i = 0; i < batch.size(); i++) {
       var result = batch.get(i).result();
-      switch (outcome instanceof ClusterMetadataCommandResult.Batch(var each) ? each.get(i) : outcome) {
+      switch (outcome instanceof ClusterMetadataCommandResult.Batch(var each)
+          ? each.get(i)
+          : outcome) {
         case ClusterMetadataCommandResult.Applied applied -> result.complete(applied);
         case ClusterMetadataCommandResult.Rejected refused ->
             result.completeExceptionally(refused.toException());

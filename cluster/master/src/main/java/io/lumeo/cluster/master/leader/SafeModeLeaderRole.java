@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.lease.GatewayRegistry;
 import io.lumeo.cluster.master.membership.DuplicateDatanodeDetector;
-import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.membership.MembershipManager;
+import io.lumeo.cluster.master.membership.NodeEnrollmentService;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.metadata.RollbackMarkerStore;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -25,8 +25,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A leader role that starts the [ClusterActiveLeader] only once the state is known to be current. Until
-/// then, and permanently after a rollback, it stays in safe mode and serves only the requests
+/// A leader role that starts the [ClusterActiveLeader] only once the state is known to be current.
+/// Until then, and permanently after a rollback, it stays in safe mode and serves only the requests
 /// needed to diagnose and resolve the problem.
 public final class SafeModeLeaderRole implements LeaderRole {
   private final LeaderTermContext term;

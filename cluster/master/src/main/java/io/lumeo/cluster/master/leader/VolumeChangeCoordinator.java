@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.LeaseManager;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -28,7 +28,9 @@ public final class VolumeChangeCoordinator {
   private final LeaseManager leaseManager;
 
   VolumeChangeCoordinator(
-      LeaderTermContext term, ExtentQuiesceCoordinator drainCoordinator, LeaseManager leaseManager) {
+      LeaderTermContext term,
+      ExtentQuiesceCoordinator drainCoordinator,
+      LeaseManager leaseManager) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -93,7 +95,8 @@ public final class VolumeChangeCoordinator {
 
   private CompletableFuture<Ack> commit(ClusterAdminRequest.Submit request) {
     return term.commit(
-        new ClusterMetadataCommand.ChangeVolumes(request.id(), request.change(), term.loop().now()));
+        new ClusterMetadataCommand.ChangeVolumes(
+            request.id(), request.change(), term.loop().now()));
   }
 
   private CompletableFuture<Ack> recall(Stream<String> volumes, long startNanos) {

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandResult;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -75,7 +75,9 @@ public final class ExtentOpener {
   public CompletableFuture<Ack> close(MasterRequest.CloseExtents request) {
     var parts = new ArrayList<CompletableFuture<Ack>>();
     var extents = request.extents();
-    for (int first = 0; first < extents.size(); first += ClusterMetadataCommandCodec.MAX_LIST_SIZE) {
+    for (int first = 0;
+        first < extents.size();
+        first += ClusterMetadataCommandCodec.MAX_LIST_SIZE) {
       var part =
           extents.subList(
               first, Math.min(extents.size(), first + ClusterMetadataCommandCodec.MAX_LIST_SIZE));
@@ -123,7 +125,8 @@ public final class ExtentOpener {
   private CompletableFuture<ExtentMapEntry> attempt(
       SlotKey key, MasterRequest.OpenSlot request, Map<String, Code> failed) {
     var lease = request.lease();
-    return term.propose(new ClusterMetadataCommand.BeginOpen(lease.volume(), lease.epoch(), key.slot()))
+    return term.propose(
+            new ClusterMetadataCommand.BeginOpen(lease.volume(), lease.epoch(), key.slot()))
         .thenCompose(begun -> {
           inProgress.put(key, begun.pid());
           var extent = pending(begun).orElse(null);

@@ -2,11 +2,11 @@ package io.lumeo.cluster.master.lease;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;

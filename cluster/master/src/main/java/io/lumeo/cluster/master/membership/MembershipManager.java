@@ -34,7 +34,8 @@ public final class MembershipManager {
 
   public CompletableFuture<Ack> setMode(String node, NodeMode mode) {
     return logOnSuccess(
-        term.commit(new ClusterMetadataCommand.SetMode(node, mode)), "datanode " + node + " is " + mode);
+        term.commit(new ClusterMetadataCommand.SetMode(node, mode)),
+        "datanode " + node + " is " + mode);
   }
 
   public CompletableFuture<Ack> removeNode(String node) {

@@ -5,10 +5,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.repair.ReplicaRepairer;
-import io.lumeo.cluster.metadata.ClusterState;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -154,7 +154,8 @@ final class ReplicaReportFetcher {
                 .orElse(true);
     return changed
         ? term.commit(
-            new ClusterMetadataCommand.ReportDatanode(reports.status(), last ? commandIndex : 0, usages))
+            new ClusterMetadataCommand.ReportDatanode(
+                reports.status(), last ? commandIndex : 0, usages))
         : ClusterFutures.done();
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.master.repair;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.StripeMetadataView.UnfinishedStripe;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;

@@ -4,9 +4,9 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.SpaceScanScheduler;
 import io.lumeo.cluster.master.membership.ReplicaReportManager;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ReplicaMove;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -172,7 +172,8 @@ public final class Rebalancer {
   /// together, so that normally no other command can take the space in between.
   private CompletableFuture<Ack> moveReservation(ExtentMetadata extent, String from) {
     var dropped =
-        term.commit(new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
+        term.commit(
+            new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), from, false));
     return ClusterFutures.all(List.of(dropped, scanScheduler.scan()))
         .thenCompose(_ ->
             state

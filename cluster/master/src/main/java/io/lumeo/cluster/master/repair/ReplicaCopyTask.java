@@ -6,8 +6,8 @@ import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -76,7 +76,9 @@ final class ReplicaCopyTask {
           return extent();
         })
         .thenCompose(extent ->
-            ExtentQuiesceCoordinator.isQuiescent(extent) ? copyClosed(extent, throttled) : precopy(1));
+            ExtentQuiesceCoordinator.isQuiescent(extent)
+                ? copyClosed(extent, throttled)
+                : precopy(1));
   }
 
   private CompletableFuture<Ack> copyClosed(ExtentMetadata extent, boolean throttled) {
@@ -105,7 +107,8 @@ final class ReplicaCopyTask {
   }
 
   private CompletableFuture<Ack> commit(ExtentMetadata extent) {
-    return term.commit(new ClusterMetadataCommand.MarkReplicaCurrent(pid, extent.version(), target));
+    return term.commit(
+        new ClusterMetadataCommand.MarkReplicaCurrent(pid, extent.version(), target));
   }
 
   /// Runs one round and returns the number of bytes copied.

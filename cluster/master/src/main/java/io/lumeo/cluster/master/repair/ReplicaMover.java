@@ -122,7 +122,8 @@ public final class ReplicaMover {
       return ClusterFutures.done();
     }
     if (!extent.current().contains(node)) {
-      return term.commit(new ClusterMetadataCommand.DropReplica(pid, extent.version(), node, false));
+      return term.commit(
+          new ClusterMetadataCommand.DropReplica(pid, extent.version(), node, false));
     }
     return drainCoordinator.withExtentClosed(
         pid,

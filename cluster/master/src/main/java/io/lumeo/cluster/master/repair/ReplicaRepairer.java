@@ -5,8 +5,8 @@ import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -76,7 +76,8 @@ public final class ReplicaRepairer {
     tasks.computeIfAbsent(pid, _ -> new RepairTask()).suspects.add(node);
   }
 
-  /// Handles a [ClusterFileRequest.RepairFragment]. Fragments are never open, so no drain is needed.
+  /// Handles a [ClusterFileRequest.RepairFragment]. Fragments are never open, so no drain is
+  /// needed.
   public CompletableFuture<ClusterFileRequest.RepairFragmentReply> repairFragment(long pid) {
     var extent = term.state().extent(pid).orElse(null);
     if (extent == null) {
@@ -260,7 +261,8 @@ public final class ReplicaRepairer {
               "datanode %s has lost replicas, starting with extent %d; they will be copied again"
                   .formatted(node, extent.pid()));
     }
-    return term.commit(new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node, true));
+    return term.commit(
+        new ClusterMetadataCommand.DropReplica(extent.pid(), extent.version(), node, true));
   }
 
   /// The command index precedes all future generations, so a delayed duplicate has no effect.

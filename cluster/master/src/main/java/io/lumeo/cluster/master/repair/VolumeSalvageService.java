@@ -5,9 +5,9 @@ import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.leader.VolumeChangeCoordinator;
 import io.lumeo.cluster.master.lease.ReplicaHealthCheck;
 import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ExtentMetadata;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -50,7 +50,8 @@ public final class VolumeSalvageService {
           "at most %d extents can be salvaged per request; split the request"
               .formatted(ClusterAdminRequest.Salvage.MAX_PIDS));
     }
-    var command = new ClusterMetadataCommand.Salvage(request.volume(), request.pids(), request.discard());
+    var command =
+        new ClusterMetadataCommand.Salvage(request.volume(), request.pids(), request.discard());
     return changeCoordinator.commitWhenDetached(
         request.volume(),
         () ->

@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
 import io.lumeo.cluster.master.lease.ExtentQuiesceCoordinator;
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -49,7 +49,9 @@ public final class BackupRequestHandler {
   private long heldNanos;
 
   public BackupRequestHandler(
-      LeaderTermContext term, ExtentQuiesceCoordinator drainCoordinator, OrphanExtentTracker orphanTracker) {
+      LeaderTermContext term,
+      ExtentQuiesceCoordinator drainCoordinator,
+      OrphanExtentTracker orphanTracker) {
     this.term = term;
     this.state = term.state();
     this.drainCoordinator = drainCoordinator;
@@ -68,7 +70,8 @@ public final class BackupRequestHandler {
     };
   }
 
-  private CompletableFuture<ClusterAdminRequest.BackupPart> readPart(ClusterAdminRequest.Backup request) {
+  private CompletableFuture<ClusterAdminRequest.BackupPart> readPart(
+      ClusterAdminRequest.Backup request) {
     var id = request.id();
     if (images.containsKey(id) || request.offset() != 0) {
       return read(request);
@@ -126,7 +129,8 @@ public final class BackupRequestHandler {
     return Ack.OK;
   }
 
-  private CompletableFuture<ClusterAdminRequest.BackupPart> read(ClusterAdminRequest.Backup request) {
+  private CompletableFuture<ClusterAdminRequest.BackupPart> read(
+      ClusterAdminRequest.Backup request) {
     var image = images.get(request.id());
     if (image == null || request.offset() < 0 || request.offset() > image.bytes().byteSize()) {
       return backupExpired();

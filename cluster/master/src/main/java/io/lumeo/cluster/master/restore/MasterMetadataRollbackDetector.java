@@ -28,7 +28,8 @@ import java.util.concurrent.CompletableFuture;
 /// marker only after comparing it with the datanode's, so a rolled-back log never catches up,
 /// however much it grows. See `docs/design/cluster.md` for the rationale and limits.
 public final class MasterMetadataRollbackDetector {
-  private static final Logger LOG = System.getLogger(MasterMetadataRollbackDetector.class.getName());
+  private static final Logger LOG =
+      System.getLogger(MasterMetadataRollbackDetector.class.getName());
 
   private final LeaderTermContext term;
   private final ClusterState state;
@@ -49,7 +50,8 @@ public final class MasterMetadataRollbackDetector {
 
   /// @param confirmed whether this process already knows that its state is current
   /// @param onConfirmed runs when the datanodes have confirmed that
-  public MasterMetadataRollbackDetector(LeaderTermContext term, boolean confirmed, Runnable onConfirmed) {
+  public MasterMetadataRollbackDetector(
+      LeaderTermContext term, boolean confirmed, Runnable onConfirmed) {
     this.term = term;
     this.state = term.state();
     this.markers = new RollbackMarkerStore(state);

@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.master.leader.ClusterFutures;
 import io.lumeo.cluster.master.leader.LeaderTermContext;
-import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ClusterMetadataCommandCodec;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -93,7 +93,9 @@ public final class OrphanExtentTracker {
 
   Stream<Problem> problems() {
     var problems = new ArrayList<Problem>();
-    staleDatanodes.keySet().forEach(node -> problems.add(ClusterProblemFactory.datanodeStale(node)));
+    staleDatanodes
+        .keySet()
+        .forEach(node -> problems.add(ClusterProblemFactory.datanodeStale(node)));
     if (state.orphanExtentCount() > 0) {
       problems.add(ClusterProblemFactory.extentsOrphaned(state.orphanExtentCount()));
     }

@@ -70,7 +70,8 @@ public final class BackupLogEntryCodec {
     backups.restoredAt = in.flag() ? in.instant() : null;
     backups.admitted.addAll(in.texts());
     backups.changedVolumes.addAll(
-        in.list(() -> new MasterRestoreReport.ChangedVolume(in.text(), in.integer(), in.integer())));
+        in.list(
+            () -> new MasterRestoreReport.ChangedVolume(in.text(), in.integer(), in.integer())));
     backups.missingFiles.addAll(in.texts());
     in.list(() -> readOrphan(in)).forEach(orphan -> backups.orphans.put(orphan.pid(), orphan));
     for (int left = in.count(); left > 0; left--) {

@@ -170,7 +170,8 @@ final class FileTablesCodec {
     private void readUpload() {
       var row = new MultipartUploadRow(in.json(MultipartUpload.class));
       files.add(row);
-      in.list(() -> new MultipartUploadRow.PartRow(in.json(MultipartUpload.Part.class), readSpanRefs()))
+      in.list(() ->
+              new MultipartUploadRow.PartRow(in.json(MultipartUpload.Part.class), readSpanRefs()))
           .forEach(part -> files.add(row, part));
     }
 

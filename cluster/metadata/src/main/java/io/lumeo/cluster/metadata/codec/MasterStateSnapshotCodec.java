@@ -1,15 +1,15 @@
 package io.lumeo.cluster.metadata.codec;
 
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 
 /// The codec for snapshots of the masters' state. A header is followed by datanodes, extents,
 /// volumes, leases, tokens, enrolled peers, recent changes and stale lineages, each as a count
-/// followed by rows. It uses [RaftSnapshotFrameCodec], and never splits a row across frames. Indexes
-/// and reference counts are recomputed on load.
+/// followed by rows. It uses [RaftSnapshotFrameCodec], and never splits a row across frames.
+/// Indexes and reference counts are recomputed on load.
 public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;

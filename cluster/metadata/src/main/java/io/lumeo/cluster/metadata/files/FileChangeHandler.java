@@ -6,8 +6,8 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
@@ -46,7 +46,8 @@ public final class FileChangeHandler {
   /// Applies a change and returns the id for its reply.
   ///
   /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
-  public static long commit(ClusterMetadataTables tables, ClusterMetadataCommand.ChangeFiles command)
+  public static long commit(
+      ClusterMetadataTables tables, ClusterMetadataCommand.ChangeFiles command)
       throws ClusterException {
     var recent = tables.files.recentChanges;
     var earlier = recent.get(command.id());
@@ -254,7 +255,8 @@ public final class FileChangeHandler {
     requireMemory();
     var path = ClusterFilePaths.validate(change.path());
     files.add(
-        new MultipartUploadRow(new MultipartUpload(id, path, at, ClusterFilePaths.validate(change.metadata()))));
+        new MultipartUploadRow(
+            new MultipartUpload(id, path, at, ClusterFilePaths.validate(change.metadata()))));
   }
 
   private void putPart(ClusterFileChange.PutPart change) throws ClusterException {

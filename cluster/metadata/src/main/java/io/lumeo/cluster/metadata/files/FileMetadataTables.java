@@ -36,7 +36,8 @@ public final class FileMetadataTables {
   public final TreeMap<Long, FileVersionRow> versions = new TreeMap<>();
   public final TreeMap<Long, List<FileSpanRow>> pendingUploads = new TreeMap<>();
   public final TreeMap<Long, MultipartUploadRow> uploads = new TreeMap<>();
-  public final TreeMap<MultipartUploadRow.Key, MultipartUploadRow> uploadsByPath = new TreeMap<>(MultipartUploadRow.Key.ORDER);
+  public final TreeMap<MultipartUploadRow.Key, MultipartUploadRow> uploadsByPath =
+      new TreeMap<>(MultipartUploadRow.Key.ORDER);
   public final TreeMap<String, DirectoryStorageRule> rules = new TreeMap<>(ClusterFilePaths.ORDER);
   public final TreeMap<String, String> properties = new TreeMap<>(ClusterFilePaths.ORDER);
   public final TreeMap<Long, FileSegmentRow> segments = new TreeMap<>();
@@ -189,7 +190,8 @@ public final class FileMetadataTables {
   }
 
   private SortedMap<String, String> keys() {
-    return properties.subMap(S3PropertyKeys.KEY, ClusterFilePaths.prefixUpperBound(S3PropertyKeys.KEY));
+    return properties.subMap(
+        S3PropertyKeys.KEY, ClusterFilePaths.prefixUpperBound(S3PropertyKeys.KEY));
   }
 
   private static long memoryBytes(String key, @Nullable String value) {

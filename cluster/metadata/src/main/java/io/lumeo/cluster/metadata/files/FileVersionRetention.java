@@ -6,8 +6,8 @@ import java.util.List;
 
 /// Determines which old versions and delete markers have expired under their directory rules.
 public final class FileVersionRetention {
-  /// The number of paths that one [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions]
-  /// processes.
+  /// The number of paths that one
+  /// [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] processes.
   private static final int PAGE_PATHS = 500;
 
   private FileVersionRetention() {}

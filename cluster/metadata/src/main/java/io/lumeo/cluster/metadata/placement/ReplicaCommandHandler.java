@@ -2,9 +2,9 @@ package io.lumeo.cluster.metadata.placement;
 
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.stripes.StripeCommandHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -77,7 +77,8 @@ public final class ReplicaCommandHandler {
   ///
   /// @throws ClusterException if the replica does not exist, or the extent has changed, is active
   ///   or was never opened
-  public long markCurrent(ClusterMetadataCommand.MarkReplicaCurrent command) throws ClusterException {
+  public long markCurrent(ClusterMetadataCommand.MarkReplicaCurrent command)
+      throws ClusterException {
     var node = tables.node(command.node());
     var extent = requireAssigned(command.pid(), command.version(), node);
     requireQuiescent(extent);
@@ -98,7 +99,8 @@ public final class ReplicaCommandHandler {
     var extent = requireAssigned(command.pid(), command.version(), node);
     requireRemovable(extent, node);
     if (command.keepAssignment()) {
-      tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplicaState.CURRENT, false));
+      tables.updateVersioned(
+          extent, () -> extent.setFlags(node, PackedReplicaState.CURRENT, false));
     } else {
       unassign(extent, node);
     }

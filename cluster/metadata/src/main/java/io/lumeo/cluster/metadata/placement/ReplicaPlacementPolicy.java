@@ -3,10 +3,10 @@ package io.lumeo.cluster.metadata.placement;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.metadata.space.DatanodeSpaceAccounting;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -284,7 +284,9 @@ public final class ReplicaPlacementPolicy {
   private SpaceRequirement requirement(ExtentProvisioningType provisioning, boolean mayUseReserve) {
     var geometry = tables.geometry;
     return new SpaceRequirement(
-        provisioning == ExtentProvisioningType.THIN ? geometry.blockBytes() : geometry.extentBytes(),
+        provisioning == ExtentProvisioningType.THIN
+            ? geometry.blockBytes()
+            : geometry.extentBytes(),
         provisioning == ExtentProvisioningType.PINNED,
         mayUseReserve);
   }

@@ -31,7 +31,8 @@ public final class BackupCommandHandler {
       case ClusterMetadataCommand.ThawExtents(var backup) -> thaw(backup);
       case ClusterMetadataCommand.LoadState part -> load(part);
       case ClusterMetadataCommand.AdmitDatanode(var node) -> backups.admitted.add(node);
-      case ClusterMetadataCommand.AdoptOrphans adoption -> new OrphanExtentHandler(tables).adopt(adoption);
+      case ClusterMetadataCommand.AdoptOrphans adoption ->
+          new OrphanExtentHandler(tables).adopt(adoption);
       case ClusterMetadataCommand.DiscardOrphans(var group) -> backups.discard(group);
     }
   }

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata.restore;
 
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.rules.LeaseCommandHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.files.FileSegment;

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.metadata.restore;
 
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -139,8 +139,8 @@ public final class OrphanExtentHandler {
     }
   }
 
-  private ClusterVolumeChange creationChange(ClusterMetadataCommand.AdoptOrphans command, long sizeBytes)
-      throws ClusterException {
+  private ClusterVolumeChange creationChange(
+      ClusterMetadataCommand.AdoptOrphans command, long sizeBytes) throws ClusterException {
     var baseSnapshot = command.baseSnapshot();
     if (baseSnapshot == null) {
       return new ClusterVolumeChange.Create(

@@ -34,15 +34,18 @@ public final class ClusterMetadataCommandDispatcher {
     }
   }
 
-  private ClusterMetadataCommandResult dispatch(ClusterMetadataCommand command) throws ClusterException {
+  private ClusterMetadataCommandResult dispatch(ClusterMetadataCommand command)
+      throws ClusterException {
     return switch (command) {
       case ClusterMetadataCommand.Batch c ->
           new ClusterMetadataCommandResult.Batch(c.commands().stream().map(this::apply).toList());
       case ClusterMetadataCommand.ChangeVolumes c -> changeVolumes(c);
-      case ClusterMetadataCommand.ChangeFiles c -> applied(List.of(FileChangeHandler.commit(tables, c)));
+      case ClusterMetadataCommand.ChangeFiles c ->
+          applied(List.of(FileChangeHandler.commit(tables, c)));
       case ClusterMetadataCommand.BackupCommand c ->
           execute(() -> new BackupCommandHandler(tables).apply(c));
-      case ClusterMetadataCommand.ScanSpace _ -> execute(() -> new ClusterSpaceScanner(tables).run());
+      case ClusterMetadataCommand.ScanSpace _ ->
+          execute(() -> new ClusterSpaceScanner(tables).run());
       case ClusterMetadataCommand.SetProfile c -> execute(() -> tables.profile = c.profile());
       case ClusterMetadataCommand.ReportDatanode c ->
           execute(() -> new MembershipCommandHandler(tables).report(c));
@@ -60,15 +63,18 @@ public final class ClusterMetadataCommandDispatcher {
           execute(() -> new MembershipCommandHandler(tables).revoke(c));
       case ClusterMetadataCommand.SetRepair c ->
           execute(() -> new ReplicaCommandHandler(tables).configure(c));
-      case ClusterMetadataCommand.GrantLease c -> execute(() -> new LeaseCommandHandler(tables).grant(c));
-      case ClusterMetadataCommand.EndLease c -> execute(() -> new LeaseCommandHandler(tables).end(c));
+      case ClusterMetadataCommand.GrantLease c ->
+          execute(() -> new LeaseCommandHandler(tables).grant(c));
+      case ClusterMetadataCommand.EndLease c ->
+          execute(() -> new LeaseCommandHandler(tables).end(c));
       case ClusterMetadataCommand.AbortOpen c ->
           applied(List.of(new LeaseCommandHandler(tables).abortOpen(c)));
       case ClusterMetadataCommand.BeginOpen c ->
           applied(List.of(new ExtentLifecycleHandler(tables).beginOpen(c)));
       case ClusterMetadataCommand.CommitOpen c ->
           applied(List.of(new ExtentLifecycleHandler(tables).commitOpen(c)));
-      case ClusterMetadataCommand.CloseExtents c -> applied(new ExtentLifecycleHandler(tables).close(c));
+      case ClusterMetadataCommand.CloseExtents c ->
+          applied(new ExtentLifecycleHandler(tables).close(c));
       case ClusterMetadataCommand.BeginRecovery c ->
           applied(new ExtentLifecycleHandler(tables).beginRecovery(c));
       case ClusterMetadataCommand.CommitRecovery c ->
@@ -79,8 +85,10 @@ public final class ClusterMetadataCommandDispatcher {
           execute(() -> new StripeCommandHandler(tables).finish(c));
       case ClusterMetadataCommand.AbortErasureCoding c ->
           execute(() -> new StripeCommandHandler(tables).abort(c));
-      case ClusterMetadataCommand.MarkLost c -> execute(() -> new LostExtentHandler(tables).markLost(c));
-      case ClusterMetadataCommand.Salvage c -> execute(() -> new LostExtentHandler(tables).salvage(c));
+      case ClusterMetadataCommand.MarkLost c ->
+          execute(() -> new LostExtentHandler(tables).markLost(c));
+      case ClusterMetadataCommand.Salvage c ->
+          execute(() -> new LostExtentHandler(tables).salvage(c));
       case ClusterMetadataCommand.AddReplica c ->
           applied(List.of(new ReplicaCommandHandler(tables).add(c)));
       case ClusterMetadataCommand.MarkReplicaCurrent c ->

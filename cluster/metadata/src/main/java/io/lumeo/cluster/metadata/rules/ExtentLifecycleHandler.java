@@ -1,13 +1,13 @@
 package io.lumeo.cluster.metadata.rules;
 
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -159,7 +159,8 @@ final class ExtentLifecycleHandler {
     var provisioning = row.volume.requiredProvisioning();
     boolean debt =
         provisioning != ExtentProvisioningType.THIN && !placement.canReserve(nodes, provisioning);
-    var child = tables.allocate(row.lineage, parent, debt ? ExtentProvisioningType.THIN : provisioning);
+    var child =
+        tables.allocate(row.lineage, parent, debt ? ExtentProvisioningType.THIN : provisioning);
     tables.update(
         child,
         () -> {

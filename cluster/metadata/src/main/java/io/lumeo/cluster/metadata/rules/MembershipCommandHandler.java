@@ -3,9 +3,9 @@ package io.lumeo.cluster.metadata.rules;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.placement.ReplicaCommandHandler;
 import io.lumeo.cluster.metadata.restore.OrphanExtentHandler;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -119,8 +119,8 @@ public final class MembershipCommandHandler {
   ///
   /// @throws ClusterException `DENIED` if it is unknown, expired, revoked, already used or for
   ///   another role
-  public ClusterMetadataTables.JoinTokenRow validateToken(ClusterMetadataCommand.RedeemToken command)
-      throws ClusterException {
+  public ClusterMetadataTables.JoinTokenRow validateToken(
+      ClusterMetadataCommand.RedeemToken command) throws ClusterException {
     var token = tables.tokens.get(command.secretHash());
     if (token == null || !command.at().isBefore(token.expires())) {
       throw denied("is unknown or has expired");
@@ -162,7 +162,9 @@ public final class MembershipCommandHandler {
     if (index >= PackedReplicaState.MAX_NODES) {
       throw new ClusterException(
           Code.REFUSED,
-          "a cluster can have at most " + PackedReplicaState.MAX_NODES + " datanodes; remove one first");
+          "a cluster can have at most "
+              + PackedReplicaState.MAX_NODES
+              + " datanodes; remove one first");
     }
     var node = new DatanodeRow(index, tables.geometry, status);
     tables.add(node);

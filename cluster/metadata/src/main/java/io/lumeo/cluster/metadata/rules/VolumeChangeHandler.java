@@ -4,8 +4,8 @@ import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
-import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
+import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -94,7 +94,8 @@ public final class VolumeChangeHandler {
   }
 
   /// Returns the volumes whose content a change reads.
-  public static SortedSet<String> sources(ClusterMetadataTables tables, ClusterVolumeChange change) {
+  public static SortedSet<String> sources(
+      ClusterMetadataTables tables, ClusterVolumeChange change) {
     var found = new TreeSet<String>();
     switch (change) {
       case ClusterVolumeChange.Snapshot c ->

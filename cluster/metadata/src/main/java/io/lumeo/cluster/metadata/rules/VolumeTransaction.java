@@ -2,10 +2,10 @@ package io.lumeo.cluster.metadata.rules;
 
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.VolumeMetadata;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -191,12 +191,14 @@ public final class VolumeTransaction {
     tables.add(row);
   }
 
-  private void adjustReferences(ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
+  private void adjustReferences(
+      ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
     applyReferenceDelta(extents, provisioning, sign);
     undoLog.push(() -> applyReferenceDelta(extents, provisioning, -sign));
   }
 
-  private void applyReferenceDelta(ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
+  private void applyReferenceDelta(
+      ExtentRow[] extents, ExtentProvisioningType provisioning, int sign) {
     for (var extent : extents) {
       tables.update(extent, () -> extent.adjustRefCount(provisioning, sign));
     }

@@ -2,9 +2,9 @@ package io.lumeo.cluster.metadata.space;
 
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.placement.ReplicaPlacementPolicy;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.metadata.tables.VolumeLineage;
 import java.util.List;
@@ -62,7 +62,8 @@ public final class ClusterSpaceScanner {
             extent.provisionIndex = tables.nextCommandIndex();
             extent.setFlagsOnAll(PackedReplicaState.PROVISION_PENDING, true);
             extent.setFlagsOnAll(PackedReplicaState.UNREPORTED, false);
-            extent.setFlagsOnAll(PackedReplicaState.RELEASING, extent.isThin() && extent.generation > 0);
+            extent.setFlagsOnAll(
+                PackedReplicaState.RELEASING, extent.isThin() && extent.generation > 0);
           }
         });
   }

@@ -90,7 +90,9 @@ public final class DatanodeSpaceAccounting {
           admitted == ExtentProvisioningType.THIN ? 0 : sign * (geometry.extentBlocks() - held);
     }
     doubleCountedBlocks +=
-        inFull && PackedReplicaState.hasFlag(replica, PackedReplicaState.REPORTED_THIN) ? sign * held : 0;
+        inFull && PackedReplicaState.hasFlag(replica, PackedReplicaState.REPORTED_THIN)
+            ? sign * held
+            : 0;
     if (!extent.isThin() || PackedReplicaState.hasFlag(replica, PackedReplicaState.RELEASING)) {
       reservedBlocks += (long) sign * geometry.extentBlocks();
     } else if (admitted != ExtentProvisioningType.THIN) {

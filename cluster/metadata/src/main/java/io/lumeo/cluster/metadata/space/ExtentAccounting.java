@@ -69,7 +69,10 @@ public final class ExtentAccounting {
   public int upReplicas(ExtentRow extent) {
     int count = 0;
     for (long replica : extent.replicas) {
-      count += PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT) && nodeOf(replica).up ? 1 : 0;
+      count +=
+          PackedReplicaState.hasFlag(replica, PackedReplicaState.CURRENT) && nodeOf(replica).up
+              ? 1
+              : 0;
     }
     return count;
   }
@@ -148,7 +151,8 @@ public final class ExtentAccounting {
     }
   }
 
-  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
+  /// Dumps the derived state for
+  /// [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(

@@ -3,11 +3,11 @@ package io.lumeo.cluster.metadata.space;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.rules.VolumeChangeHandler;
 import io.lumeo.cluster.metadata.rules.VolumeTransaction;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
+import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.metadata.tables.DatanodeRow;
 import io.lumeo.cluster.metadata.tables.ExtentRow;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataRowMapper;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.PackedReplicaState;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
@@ -169,7 +169,8 @@ public final class SpaceImpactEstimator {
 
   /// The masters do not know which disk of a datanode holds a replica, so they count all of them.
   private List<VolumeSpaceBreakdown.DiskLossImpact> diskLosses(ClusterVolumeRow row) {
-    long validBytes = new ClusterMetadataRowMapper(tables).space(tables.nodes.values()).validBytes();
+    long validBytes =
+        new ClusterMetadataRowMapper(tables).space(tables.nodes.values()).validBytes();
     var losses = new ArrayList<VolumeSpaceBreakdown.DiskLossImpact>();
     for (var node : tables.nodes.values()) {
       var here = Arrays.stream(row.slots).filter(extent -> extent.replicaIndex(node) >= 0).toList();

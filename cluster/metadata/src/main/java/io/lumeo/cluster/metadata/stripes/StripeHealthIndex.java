@@ -71,7 +71,8 @@ public final class StripeHealthIndex {
     dirty.clear();
   }
 
-  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
+  /// Dumps the derived state for
+  /// [io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker].
   @Override
   public String toString() {
     return List.of(all.keySet(), unfinished.keySet()).toString();

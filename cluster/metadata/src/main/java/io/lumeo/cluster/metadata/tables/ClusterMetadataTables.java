@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.tables;
 
+import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.LeaseHolder;
-import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.restore.BackupRestoreState;

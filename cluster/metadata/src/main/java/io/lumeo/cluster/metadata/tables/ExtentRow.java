@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The mutable state of an [ExtentMetadata]. Once added to [ClusterMetadataTables], it may be modified
-/// only through [ClusterMetadataTables#update].
+/// The mutable state of an [ExtentMetadata]. Once added to [ClusterMetadataTables], it may be
+/// modified only through [ClusterMetadataTables#update].
 public final class ExtentRow {
   public static final ExtentRow[] NONE = {};
   public static final long[] NO_REPLICAS = {};
@@ -45,7 +45,8 @@ public final class ExtentRow {
   private int thickRefCount;
   private int pinnedRefCount;
 
-  public ExtentRow(long pid, long origin, VolumeLineage lineage, ExtentProvisioningType provisioning) {
+  public ExtentRow(
+      long pid, long origin, VolumeLineage lineage, ExtentProvisioningType provisioning) {
     this.pid = pid;
     this.origin = origin;
     this.lineage = lineage;
@@ -162,7 +163,9 @@ public final class ExtentRow {
           old >= 0
               ? replicas[old]
               : PackedReplicaState.withFlags(
-                  PackedReplicaState.of(node), PackedReplicaState.PROVISION_PENDING, provisionIndex > 0);
+                  PackedReplicaState.of(node),
+                  PackedReplicaState.PROVISION_PENDING,
+                  provisionIndex > 0);
     }
     replicas = next;
   }

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.metadata.PlacementViolationPage;
@@ -58,7 +58,8 @@ class ReplicaPlacementPolicyTest {
     cluster.assertRejected(Code.REFUSED, create("v", EXTENT, options(3, true)));
     cluster.change(create("v", EXTENT, new ClusterVolumeChange.Options(2, 2, false, null, false)));
     cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
-    cluster.assertRejected(Code.BUSY, new ClusterMetadataCommand.BeginOpen("#v", cluster.attach("v"), 0));
+    cluster.assertRejected(
+        Code.BUSY, new ClusterMetadataCommand.BeginOpen("#v", cluster.attach("v"), 0));
   }
 
   @Test

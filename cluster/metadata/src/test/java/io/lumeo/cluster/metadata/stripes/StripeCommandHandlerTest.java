@@ -6,8 +6,8 @@ import static io.lumeo.cluster.metadata.ModelCluster.create;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
+import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ModelCluster;
 import io.lumeo.cluster.metadata.PlacementResult;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -69,7 +69,8 @@ class StripeCommandHandlerTest {
 
     var node = holder(cluster, fragments.getFirst());
     long version = cluster.extent(fragments.getFirst()).version();
-    cluster.apply(new ClusterMetadataCommand.DropReplica(fragments.getFirst(), version, node, true));
+    cluster.apply(
+        new ClusterMetadataCommand.DropReplica(fragments.getFirst(), version, node, true));
     buildFragments(cluster);
     cluster.assertRejected(Code.STALE, verified);
     cluster.apply(new ClusterMetadataCommand.AbortErasureCoding("#v"));
@@ -141,7 +142,8 @@ class StripeCommandHandlerTest {
   }
 
   private static ClusterMetadataCommand begin(String name, int data, int parity) {
-    return new ClusterMetadataCommand.BeginErasureCoding("#" + name, TINY.extentBlocks(), data, parity);
+    return new ClusterMetadataCommand.BeginErasureCoding(
+        "#" + name, TINY.extentBlocks(), data, parity);
   }
 
   private static ClusterMetadataCommand finish(ModelCluster cluster, String name) {
@@ -158,7 +160,8 @@ class StripeCommandHandlerTest {
       cluster.node(node).prepare(extent);
       cluster.node(node).write(extent.pid(), 0, 1);
       cluster.node(node).write(extent.pid(), 1, 1);
-      cluster.apply(new ClusterMetadataCommand.MarkReplicaCurrent(extent.pid(), extent.version(), node));
+      cluster.apply(
+          new ClusterMetadataCommand.MarkReplicaCurrent(extent.pid(), extent.version(), node));
     }
     return fragments.stream().map(ExtentMapEntry::pid).toList();
   }

@@ -27,7 +27,8 @@ public sealed interface ClusterFileChange {
   ///
   /// @param pendingUpload a random id
   /// @param index the span's index; 0 creates the pending upload
-  record AppendSpan(long pendingUpload, int index, WrittenSpan written) implements ClusterFileChange {}
+  record AppendSpan(long pendingUpload, int index, WrittenSpan written)
+      implements ClusterFileChange {}
 
   record DiscardPendingUpload(long pendingUpload) implements ClusterFileChange {}
 
@@ -61,7 +62,8 @@ public sealed interface ClusterFileChange {
 
   // Multipart uploads
 
-  record BeginUpload(String path, SortedMap<String, String> metadata) implements ClusterFileChange {}
+  record BeginUpload(String path, SortedMap<String, String> metadata)
+      implements ClusterFileChange {}
 
   record PutPart(long upload, int number, UploadContent content, String checksum)
       implements ClusterFileChange {}

@@ -19,7 +19,8 @@ public record DirectoryStorageRuleUpdate(
   /// Returns the new rule for `prefix`, based on the rule `old` that applied so far.
   ///
   /// @throws StorageException.InvalidArgument if the erasure coding scheme is missing or malformed
-  public DirectoryStorageRule applyTo(String prefix, DirectoryStorageRule old) throws StorageException {
+  public DirectoryStorageRule applyTo(String prefix, DirectoryStorageRule old)
+      throws StorageException {
     return new DirectoryStorageRule(
         prefix,
         requireNonNullElse(keepVersions, old.keepVersions()),

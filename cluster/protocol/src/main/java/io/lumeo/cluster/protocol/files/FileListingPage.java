@@ -8,4 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// @param next the query for the next page, or null on the last page
 /// @param stale whether the page comes from a master that could not confirm its leadership
 public record FileListingPage(
-    List<FileVersion> files, List<String> directories, @Nullable FileListingQuery next, boolean stale) {}
+    List<FileVersion> files,
+    List<String> directories,
+    @Nullable FileListingQuery next,
+    boolean stale) {}

@@ -10,7 +10,11 @@ import org.jspecify.annotations.Nullable;
 /// @param slot the segment's extent; meaningless once it has a stripe
 /// @param stripe the fragments that have replaced the extent, or null
 public record FileSegment(
-    long id, int endBytes, RedundancyPolicy redundancy, ExtentMapEntry slot, @Nullable Stripe stripe) {
+    long id,
+    int endBytes,
+    RedundancyPolicy redundancy,
+    ExtentMapEntry slot,
+    @Nullable Stripe stripe) {
   private static final String HIDDEN_PREFIX = "~";
   private static final String VOLUME_PREFIX = HIDDEN_PREFIX + "segment-";
 
