@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.service.CloseableProgressMonitor;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
 import java.io.IOException;
@@ -52,10 +52,10 @@ class ConsoleInteraction implements UserInteraction {
   }
 
   @Override
-  public CloseableProgressMonitor progress(ProgressKind activity) {
+  public CloseableProgressMonitor progress(ProgressActivity activity) {
     var console = session.console();
     boolean watched = output.showsProgress(console);
-    if (activity == ProgressKind.STEPS) {
+    if (activity == ProgressActivity.STEPS) {
       return new ProgressBar(
           console.err(),
           watched,
@@ -63,7 +63,7 @@ class ConsoleInteraction implements UserInteraction {
     }
     stop().arm();
     var unwatched =
-        activity == ProgressKind.MIGRATION
+        activity == ProgressActivity.MIGRATION
             ? TransferProgressDisplay.Style.LOGGED
             : TransferProgressDisplay.Style.HIDDEN;
     transfer =

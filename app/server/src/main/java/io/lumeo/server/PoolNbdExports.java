@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [NbdExportNameResolver]. New volumes are exported
+/// Exports a pool's volumes over NBD, by their [io.lumeo.storage.naming.NbdExportNameResolver]. New volumes are exported
 /// immediately. Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that

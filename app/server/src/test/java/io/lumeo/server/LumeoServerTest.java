@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.SnapshotCopyRequest;
@@ -120,7 +120,7 @@ class LumeoServerTest extends LumeoServerTestBase {
         write(here, "db", i);
         try (var client = connect(here, "db")) {
           client.write((long) i << 20, MemorySegment.ofArray(new byte[100_000]).fill((byte) i));
-          client.writeZeroes((i - 1L) << 20, 1 << 20, ZeroMode.MAY_PUNCH);
+          client.writeZeroes((i - 1L) << 20, 1 << 20, WriteZeroesMode.MAY_PUNCH);
           client.flush();
         }
         var name = "s" + i;

@@ -71,14 +71,14 @@ public interface BlockDevice extends Closeable {
   /// @throws IOException if the device is read-only, the range is outside it, or I/O fails
   void discard(long offset, long lengthBytes) throws IOException;
 
-  /// Zeroes the range. With [ZeroMode#MAY_PUNCH] its space may be freed; with
-  /// [ZeroMode#KEEP_ALLOCATED] it is allocated afterwards, so that a later write there cannot run
+  /// Zeroes the range. With [WriteZeroesMode#MAY_PUNCH] its space may be freed; with
+  /// [WriteZeroesMode#KEEP_ALLOCATED] it is allocated afterwards, so that a later write there cannot run
   /// out of space.
   ///
   /// @throws IOException if the device is read-only or full, the range is outside it, or I/O fails
-  void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException;
+  void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException;
 
-  /// Whether [ZeroMode#MAY_PUNCH] would punch a hole in the range instead of writing zeroes.
+  /// Whether [WriteZeroesMode#MAY_PUNCH] would punch a hole in the range instead of writing zeroes.
   default boolean zeroesByPunching(long offset, long lengthBytes) {
     return true;
   }

@@ -385,7 +385,7 @@ public final class FileDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkWritable();
     checkRange(offset, lengthBytes);
     long start = regular ? offset : alignUp(offset);
@@ -396,7 +396,7 @@ public final class FileDevice implements BlockDevice {
     }
     writeZeroBytes(offset, start - offset);
     boolean zeroed =
-        (mode == ZeroMode.MAY_PUNCH && punch(start, end - start)) || zeroRange(start, end - start);
+        (mode == WriteZeroesMode.MAY_PUNCH && punch(start, end - start)) || zeroRange(start, end - start);
     if (!zeroed) {
       writeZeroBytes(start, end - start);
     }

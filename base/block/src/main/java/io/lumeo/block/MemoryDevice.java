@@ -69,11 +69,11 @@ public final class MemoryDevice implements BlockDevice {
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
-    writeZeroes(offset, lengthBytes, ZeroMode.MAY_PUNCH);
+    writeZeroes(offset, lengthBytes, WriteZeroesMode.MAY_PUNCH);
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     check(offset, lengthBytes);
     forEachPage(
         offset,

@@ -152,11 +152,11 @@ public final class OverlayDevice implements BlockDevice {
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
-    writeZeroes(offset, lengthBytes, ZeroMode.MAY_PUNCH);
+    writeZeroes(offset, lengthBytes, WriteZeroesMode.MAY_PUNCH);
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     check(offset, lengthBytes);
     for (long done = 0; done < lengthBytes; done += ZEROES.byteSize()) {
       write(offset + done, ZEROES.asSlice(0, Math.min(ZEROES.byteSize(), lengthBytes - done)));

@@ -59,7 +59,7 @@ public final class ReadOnlyDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     throw readOnlyError();
   }
 

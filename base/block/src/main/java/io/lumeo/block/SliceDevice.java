@@ -71,7 +71,7 @@ public final class SliceDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     parent.writeZeroes(parentOffset(offset, lengthBytes), lengthBytes, mode);
   }
 

@@ -67,7 +67,7 @@ abstract class BlockDeviceContract {
             System.arraycopy(bytes, 0, model, offset, length);
           }
           case 3 -> {
-            var mode = random.nextBoolean() ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED;
+            var mode = random.nextBoolean() ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
             device.writeZeroes(offset, length, mode);
             Arrays.fill(model, offset, offset + length, (byte) 0);
           }
@@ -136,7 +136,7 @@ abstract class BlockDeviceContract {
           .isInstanceOf(StorageException.OutOfRange.class);
       assertThatThrownBy(() -> device.discard(Long.MAX_VALUE, 10))
           .isInstanceOf(StorageException.OutOfRange.class);
-      assertThatThrownBy(() -> device.writeZeroes(0, -1, ZeroMode.MAY_PUNCH))
+      assertThatThrownBy(() -> device.writeZeroes(0, -1, WriteZeroesMode.MAY_PUNCH))
           .isInstanceOf(StorageException.OutOfRange.class);
       assertThatThrownBy(() -> device.extents(0, SIZE + 1, (_, _, _) -> true))
           .isInstanceOf(StorageException.OutOfRange.class);
@@ -151,7 +151,7 @@ abstract class BlockDeviceContract {
       device.write(SIZE, MemorySegment.ofArray(new byte[0]));
       device.read(SIZE, MemorySegment.ofArray(new byte[0]));
       device.discard(SIZE, 0);
-      device.writeZeroes(SIZE, 0, ZeroMode.KEEP_ALLOCATED);
+      device.writeZeroes(SIZE, 0, WriteZeroesMode.KEEP_ALLOCATED);
       assertThat(extents(device, SIZE, 0)).isEmpty();
     }
   }

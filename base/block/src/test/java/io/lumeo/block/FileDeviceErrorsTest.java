@@ -50,7 +50,7 @@ class FileDeviceErrorsTest {
                 + " system, %s",
             path, Files.getFileStore(path));
     kernel.allocateAnswer = -Errno.EDQUOT;
-    assertThatThrownBy(() -> device.writeZeroes(0, 10, ZeroMode.KEEP_ALLOCATED))
+    assertThatThrownBy(() -> device.writeZeroes(0, 10, WriteZeroesMode.KEEP_ALLOCATED))
         .isInstanceOf(StorageException.OutOfSpace.class);
   }
 
@@ -159,7 +159,7 @@ class FileDeviceErrorsTest {
     kernel.allocateAnswer = -Errno.EOPNOTSUPP;
     kernel.writeDurablyAnswer = -Errno.EOPNOTSUPP;
     kernel.readNoWaitAnswer = -Errno.EOPNOTSUPP;
-    for (var mode : ZeroMode.values()) {
+    for (var mode : WriteZeroesMode.values()) {
       device.write(0, ones(700_000));
       device.writeZeroes(100, 600_000, mode);
       byte[] found = BlockDeviceContract.read(device, 0, 700_000);

@@ -105,7 +105,7 @@ class FileDeviceTest extends BlockDeviceContract {
       assertThatThrownBy(() -> device.writeThrough(0, one))
           .isInstanceOf(StorageException.ReadOnly.class);
       assertThatThrownBy(() -> device.discard(0, 1)).isInstanceOf(StorageException.ReadOnly.class);
-      assertThatThrownBy(() -> device.writeZeroes(0, 1, ZeroMode.MAY_PUNCH))
+      assertThatThrownBy(() -> device.writeZeroes(0, 1, WriteZeroesMode.MAY_PUNCH))
           .isInstanceOf(StorageException.ReadOnly.class);
       assertThatThrownBy(() -> device.extend(20)).isInstanceOf(StorageException.ReadOnly.class);
       device.flush();
@@ -134,7 +134,7 @@ class FileDeviceTest extends BlockDeviceContract {
   void zeroesThatKeepTheirSpaceLeaveNoHole() throws IOException {
     var path = directory.resolve("kept");
     try (var device = FileDevice.create(path, SIZE)) {
-      device.writeZeroes(0, SIZE, ZeroMode.KEEP_ALLOCATED);
+      device.writeZeroes(0, SIZE, WriteZeroesMode.KEEP_ALLOCATED);
       device.flush();
       assertThat((Long) Files.getAttribute(path, "unix:size")).isEqualTo(SIZE);
       assertThat(read(device, 0, SIZE)).containsOnly(0);

@@ -17,7 +17,7 @@ class MemoryDeviceTest extends BlockDeviceContract {
   void itsPagesAreItsExtents() throws IOException {
     try (var device = device()) {
       device.write(10_000, MemorySegment.ofArray(new byte[5000]));
-      device.writeZeroes(100_000, 1, ZeroMode.KEEP_ALLOCATED);
+      device.writeZeroes(100_000, 1, WriteZeroesMode.KEEP_ALLOCATED);
       device.discard(12_288, 4096);
       assertThat(extents(device, 0, 200_000))
           .containsExactly(

@@ -29,7 +29,7 @@ class ReadOnlyDeviceTest {
           .isInstanceOf(StorageException.ReadOnly.class);
       assertThatThrownBy(() -> view.discard(0, 1)).isInstanceOf(StorageException.ReadOnly.class);
       assertThatThrownBy(() -> view.extend(200_000)).isInstanceOf(StorageException.ReadOnly.class);
-      assertThatThrownBy(() -> view.writeZeroes(0, 1, ZeroMode.MAY_PUNCH))
+      assertThatThrownBy(() -> view.writeZeroes(0, 1, WriteZeroesMode.MAY_PUNCH))
           .isInstanceOf(StorageException.ReadOnly.class);
     }
     assertThatThrownBy(other::flush).isInstanceOf(StorageException.Failed.class);
@@ -73,7 +73,7 @@ class ReadOnlyDeviceTest {
     public void discard(long offset, long lengthBytes) {}
 
     @Override
-    public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) {}
+    public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) {}
 
     @Override
     public void extents(long offset, long lengthBytes, ExtentVisitor visitor) {}

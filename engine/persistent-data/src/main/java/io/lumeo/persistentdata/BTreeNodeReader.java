@@ -45,7 +45,7 @@ public final class BTreeNodeReader {
   ///
   /// @param readAhead the number of consecutive blocks that will be read, starting with this one;
   ///   at least 1
-  /// @throws StorageException.Damaged if the block is out of range or is not such a node
+  /// @throws io.lumeo.block.StorageException.Damaged if the block is out of range or is not such a node
   public BTreeNodeView read(long block, int readAhead) throws IOException {
     int offset = load(block, readAhead);
     MetadataBlockChecksum.verify(node, block, MetadataBlockKind.BTREE_NODE);
@@ -76,7 +76,7 @@ public final class BTreeNodeReader {
 
   /// Reads a node of any tree during a sequential scan. The view is valid until the next call.
   ///
-  /// @throws StorageException.Damaged if the block is out of range or is not a node
+  /// @throws io.lumeo.block.StorageException.Damaged if the block is out of range or is not a node
   public BTreeNodeView readAny(long block) throws IOException {
     load(block, MAX_READ_AHEAD);
     MetadataBlockChecksum.verify(node, block, MetadataBlockKind.BTREE_NODE);

@@ -3,7 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.metadata.BlockMapping;
 import io.lumeo.thin.metadata.ThinDeviceState;
 import java.io.IOException;
@@ -300,7 +300,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode zeroMode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode zeroMode) throws IOException {
     checkWritable(offset, lengthBytes);
     switch (zeroMode) {
       case MAY_PUNCH -> splitRange(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);

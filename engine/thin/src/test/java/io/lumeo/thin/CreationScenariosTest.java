@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -114,7 +114,7 @@ class CreationScenariosTest {
             device.discard(offset, length);
           } else {
             // A discard leaves the edges of shared blocks alone.
-            device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH);
+            device.writeZeroes(offset, length, WriteZeroesMode.MAY_PUNCH);
           }
           Arrays.fill(expected, offset, offset + length, (byte) 0);
         } else {

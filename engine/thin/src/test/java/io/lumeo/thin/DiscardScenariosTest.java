@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
@@ -159,7 +159,7 @@ class DiscardScenariosTest {
     if (way.equals("DISCARD")) {
       device.discard(offset, length);
     } else {
-      device.writeZeroes(offset, length, ZeroMode.valueOf(way));
+      device.writeZeroes(offset, length, WriteZeroesMode.valueOf(way));
     }
   }
 
@@ -172,7 +172,7 @@ class DiscardScenariosTest {
       device.write(0, bytes(1, BLOCK));
       var snapshot = scenario.snapshot(1, 0, 8);
       device.write(BLOCK, bytes(1, 7 * BLOCK));
-      device.writeZeroes(100, 4 * BLOCK - 100, ZeroMode.MAY_PUNCH);
+      device.writeZeroes(100, 4 * BLOCK - 100, WriteZeroesMode.MAY_PUNCH);
       assertHolds(device, 0, 100, 1);
       assertHolds(device, 100, 4 * BLOCK - 100, 0);
       assertHolds(snapshot, 0, BLOCK, 1);
@@ -309,11 +309,11 @@ class DiscardScenariosTest {
     try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, 4 * BLOCK));
-      device.writeZeroes(BLOCK, 2 * BLOCK + 10, ZeroMode.MAY_PUNCH);
+      device.writeZeroes(BLOCK, 2 * BLOCK + 10, WriteZeroesMode.MAY_PUNCH);
       assertHolds(device, BLOCK, 2 * BLOCK + 10, 0);
       assertHolds(device, 3 * BLOCK + 10, BLOCK - 10, 1);
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(2);
-      device.writeZeroes(0, 8 * BLOCK, ZeroMode.KEEP_ALLOCATED);
+      device.writeZeroes(0, 8 * BLOCK, WriteZeroesMode.KEEP_ALLOCATED);
       assertHolds(device, 0, 8 * BLOCK, 0);
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(8);
     }
@@ -340,8 +340,8 @@ class DiscardScenariosTest {
         assertThat(refused).isLessThan(last);
       }
 
-      device.writeZeroes((long) refused * BLOCK, BLOCK, ZeroMode.MAY_PUNCH);
-      device.writeZeroes((long) last * BLOCK, BLOCK - 512, ZeroMode.MAY_PUNCH);
+      device.writeZeroes((long) refused * BLOCK, BLOCK, WriteZeroesMode.MAY_PUNCH);
+      device.writeZeroes((long) last * BLOCK, BLOCK - 512, WriteZeroesMode.MAY_PUNCH);
 
       assertHolds(device, (long) refused * BLOCK, BLOCK, 0);
       assertHolds(device, (long) last * BLOCK, BLOCK - 512, 0);

@@ -11,7 +11,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -75,7 +75,7 @@ class ExternalOriginScenariosTest {
             device.writeZeroes(
                 offset,
                 length,
-                random.nextBoolean() ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED);
+                random.nextBoolean() ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED);
             Arrays.fill(expected, offset, offset + length, (byte) 0);
           }
           case 1 -> {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.TestMountCleaner;
 import io.lumeo.thin.volume.PoolFiles;
@@ -97,7 +97,7 @@ class HostSpaceIT {
       long offset = number * block + number % (block / SECTOR) * SECTOR;
       try {
         if (number % 3 == 2) {
-          device.writeZeroes(offset, SECTOR, ZeroMode.KEEP_ALLOCATED);
+          device.writeZeroes(offset, SECTOR, WriteZeroesMode.KEEP_ALLOCATED);
         } else {
           device.write(offset, MemorySegment.ofArray(new byte[SECTOR]).fill((byte) 1));
         }

@@ -2,7 +2,7 @@ package io.lumeo.thin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -288,10 +288,10 @@ public final class ModelPool {
         device.discard(offset, bytes);
         syncDiscardEdges(id, first, length, before);
       }
-      case 1 -> device.writeZeroes(offset, bytes, ZeroMode.MAY_PUNCH);
+      case 1 -> device.writeZeroes(offset, bytes, WriteZeroesMode.MAY_PUNCH);
       default ->
           device.writeZeroes(
-              offset, bytes, strideBytes == PAGE ? ZeroMode.KEEP_ALLOCATED : ZeroMode.MAY_PUNCH);
+              offset, bytes, strideBytes == PAGE ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH);
     }
   }
 

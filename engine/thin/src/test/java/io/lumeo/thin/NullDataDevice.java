@@ -3,7 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -40,7 +40,7 @@ public final class NullDataDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkRange(offset, lengthBytes);
   }
 

@@ -4,7 +4,7 @@ import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -103,7 +103,7 @@ class PoolConcurrencyTest {
       long offset = (long) page * PAGE;
       switch (random.nextInt(10)) {
         case 0 -> {
-          device.writeZeroes(offset, PAGE, ZeroMode.MAY_PUNCH);
+          device.writeZeroes(offset, PAGE, WriteZeroesMode.MAY_PUNCH);
           pages[page] = 0;
         }
         case 1 -> {

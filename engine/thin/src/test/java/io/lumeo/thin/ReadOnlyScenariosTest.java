@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
@@ -52,7 +52,7 @@ class ReadOnlyScenariosTest {
             () -> device.write(0, bytes(2, 1)),
             () -> device.write(3 * BLOCK, bytes(2, 1)),
             () -> device.discard(0, BLOCK),
-            () -> device.writeZeroes(0, BLOCK, ZeroMode.MAY_PUNCH),
+            () -> device.writeZeroes(0, BLOCK, WriteZeroesMode.MAY_PUNCH),
             () -> device.trimZeroes(PoolProgressMonitor.NONE),
             () -> scenario.pool().message("create_thin 1"),
             () -> scenario.pool().message("delete 0"),

@@ -2,7 +2,7 @@ package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -55,7 +55,7 @@ public class ForwardingDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     target.writeZeroes(offset, lengthBytes, mode);
   }
 

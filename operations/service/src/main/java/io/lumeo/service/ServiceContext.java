@@ -152,7 +152,7 @@ public interface ServiceContext {
     requester().warn(message);
   }
 
-  default CloseableProgressMonitor progress(ProgressKind activity) {
+  default CloseableProgressMonitor progress(ProgressActivity activity) {
     return requester().progress(activity);
   }
 

@@ -32,7 +32,7 @@ public interface UserInteraction {
   default void warn(String message) {}
 
   /// Opens a progress listener, which can also cancel the work.
-  default CloseableProgressMonitor progress(ProgressKind activity) {
+  default CloseableProgressMonitor progress(ProgressActivity activity) {
     return CloseableProgressMonitor.NONE;
   }
 

@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -188,7 +188,7 @@ public final class CrashingDisk implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkRange(offset, lengthBytes);
     meetFault(DiskFault.Operation.WRITE_ZEROES, offset, lengthBytes);
     log(new Unflushed(offset, lengthBytes, null));

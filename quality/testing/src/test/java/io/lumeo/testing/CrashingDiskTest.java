@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -152,7 +152,7 @@ class CrashingDiskTest {
           Arrays.fill(model, offset, offset + length, (byte) 0);
         }
         case 1 -> {
-          disk.writeZeroes(offset, length, ZeroMode.KEEP_ALLOCATED);
+          disk.writeZeroes(offset, length, WriteZeroesMode.KEEP_ALLOCATED);
           Arrays.fill(model, offset, offset + length, (byte) 0);
         }
         case 2 -> {

@@ -7,7 +7,7 @@ import io.lumeo.http.ApiRoute;
 import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.RequestContext;
 import io.lumeo.service.CloseableProgressMonitor;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.service.server.ServerServiceContext;
 import io.lumeo.service.server.StorageSystemRegistry;
@@ -28,7 +28,7 @@ public record HttpUserInteraction(
   }
 
   @Override
-  public CloseableProgressMonitor progress(ProgressKind activity) {
+  public CloseableProgressMonitor progress(ProgressActivity activity) {
     return new HttpProgressAdapter(call);
   }
 

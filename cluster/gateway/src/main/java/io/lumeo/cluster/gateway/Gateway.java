@@ -97,8 +97,8 @@ public final class Gateway implements RpcHandler {
   /// Attaches a volume or snapshot for blocking I/O. Must not be called on the loop.
   ///
   /// @param volume a name or uuid
-  /// @throws StorageException.NotFound if there is none
-  /// @throws StorageException.Busy if another gateway still serves it after four lease times
+  /// @throws io.lumeo.block.StorageException.NotFound if there is none
+  /// @throws io.lumeo.block.StorageException.Busy if another gateway still serves it after four lease times
   public ReplicatedVolume attach(String volume) throws IOException {
     var attached = attachAsync(volume);
     try {

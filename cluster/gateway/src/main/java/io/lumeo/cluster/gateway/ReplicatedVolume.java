@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.ExtentGeometry;
@@ -101,9 +101,9 @@ public final class ReplicatedVolume implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
+    GatewayFutures.await(volume.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH));
   }
 
   /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which

@@ -27,10 +27,10 @@ public final class MasterMetadataBackup {
 
   /// Verifies and wraps a snapshot.
   ///
-  /// @param image the bytes returned by [ClusterAdminRequest.Backup]
+  /// @param image the bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup]
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
   ///   if the cluster has a new CA, to which old revocations do not apply
-  /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
+  /// @throws io.lumeo.cluster.protocol.ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
   ///   format or geometry
   public MasterMetadataBackup(
       ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)

@@ -87,7 +87,7 @@ public final class InProcessCluster implements Closeable {
     return layout.directory().path();
   }
 
-  /// The directory for [ClusterAdminClient#open].
+  /// The directory for [io.lumeo.cluster.network.ClusterAdminClient#open].
   public Path credentials() {
     return layout.directory().credentials();
   }

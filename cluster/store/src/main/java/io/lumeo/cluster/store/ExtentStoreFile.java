@@ -3,7 +3,7 @@ package io.lumeo.cluster.store;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -62,7 +62,7 @@ record ExtentStoreFile(ExtentStoreFileType part, String name, BlockDevice device
 
   /// Zeroes a range and keeps it allocated.
   void zero(long offset, long lengthBytes) throws IOException {
-    device.writeZeroes(part.contentOffset + offset, lengthBytes, ZeroMode.KEEP_ALLOCATED);
+    device.writeZeroes(part.contentOffset + offset, lengthBytes, WriteZeroesMode.KEEP_ALLOCATED);
   }
 
   void punch(long offset, long lengthBytes) throws IOException {

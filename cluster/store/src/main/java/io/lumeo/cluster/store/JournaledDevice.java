@@ -3,7 +3,7 @@ package io.lumeo.cluster.store;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -38,7 +38,7 @@ class JournaledDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     for (long done = 0; done < lengthBytes; done += ExtentStoreEncoding.PAGE) {
       write(
           offset + done,

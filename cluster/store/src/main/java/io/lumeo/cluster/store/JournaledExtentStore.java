@@ -2,7 +2,7 @@ package io.lumeo.cluster.store;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolProgressMonitor;
@@ -272,7 +272,7 @@ public final class JournaledExtentStore implements ExtentStore {
   @Override
   public void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
     var device = deviceToChange(pid, offset, lengthBytes);
-    var mode = punch ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED;
+    var mode = punch ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
     changeBlocks(
         offset,
         lengthBytes,

@@ -113,7 +113,7 @@ final class WriteAheadLog {
 
   /// Reads all complete entries and advances the end past them.
   ///
-  /// @throws StorageException.Damaged if an entry that may have been acknowledged is unreadable
+  /// @throws io.lumeo.block.StorageException.Damaged if an entry that may have been acknowledged is unreadable
   List<MemorySegment> recover() throws IOException {
     file.requireSize((long) sectors * SECTOR);
     var entries = new ArrayList<MemorySegment>();

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.TemporaryNbdServer;
@@ -139,7 +139,7 @@ record ClusterVolumeDataAccessor(MasterConnection masters) {
     for (long at = data.offset(); at + blockBytes <= data.end(); at += blockBytes) {
       device.read(at, block);
       if (block.mismatch(zeroes) < 0) {
-        device.writeZeroes(at, blockBytes, ZeroMode.MAY_PUNCH);
+        device.writeZeroes(at, blockBytes, WriteZeroesMode.MAY_PUNCH);
         freed += blockBytes;
       }
     }

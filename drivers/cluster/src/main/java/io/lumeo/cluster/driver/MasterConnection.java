@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// A shared blocking connection to a cluster's masters. It connects lazily and closes after an idle
-/// minute, because a [StorageSystem] is never closed. Thread-safe.
+/// minute, because a [io.lumeo.storage.StorageSystem] is never closed. Thread-safe.
 final class MasterConnection {
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE_SIZE = 1000;

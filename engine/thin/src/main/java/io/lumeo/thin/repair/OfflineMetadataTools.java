@@ -9,14 +9,14 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
-/// throws [StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair
+/// throws [io.lumeo.block.StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair
 /// and restore.
 public final class OfflineMetadataTools {
   private OfflineMetadataTools() {}
 
   /// Checks the structure and the metadata and data reference counts. Writes nothing.
   ///
-  /// @throws StorageException.Busy if the pool is open
+  /// @throws io.lumeo.block.StorageException.Busy if the pool is open
   /// @throws IOException if the metadata cannot be read or the check is canceled
   public static PoolMetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress)
       throws IOException {
@@ -38,7 +38,7 @@ public final class OfflineMetadataTools {
   /// Runs a check and, if it finds no problem, clears the needs-check flag and rebuilds stale
   /// hints. Returns a report of the resulting state.
   ///
-  /// @throws StorageException.Busy if the pool is open
+  /// @throws io.lumeo.block.StorageException.Busy if the pool is open
   /// @throws IOException if an I/O error occurs or the check is canceled
   public static PoolMetadataCheckReport clearNeedsCheck(
       PoolFiles files, PoolProgressMonitor progress) throws IOException {
@@ -55,7 +55,7 @@ public final class OfflineMetadataTools {
 
   /// Writes the XML of `thin_dump`, with all mappings in full, and flushes `out`.
   ///
-  /// @throws StorageException.Damaged at the first damage; the XML is then left unterminated
+  /// @throws io.lumeo.block.StorageException.Damaged at the first damage; the XML is then left unterminated
   public static void dump(PoolFiles files, OutputStream out, PoolProgressMonitor progress)
       throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {

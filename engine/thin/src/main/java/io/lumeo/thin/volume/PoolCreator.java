@@ -3,7 +3,7 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.metadata.DataBlockSize;
 import io.lumeo.thin.metadata.PoolMetadata;
@@ -43,7 +43,7 @@ public final class PoolCreator {
         grow(data, format.dataBytes());
         grow(metadata, Math.min(format.metadataBytes(), PoolMetadata.maxBytes()));
         if (created.contains(files.metadata())) {
-          metadata.writeZeroes(0, metadata.sizeBytes(), ZeroMode.KEEP_ALLOCATED);
+          metadata.writeZeroes(0, metadata.sizeBytes(), WriteZeroesMode.KEEP_ALLOCATED);
         } else {
           metadata.allocate(0, metadata.sizeBytes()); // a file from truncate(1) is sparse
         }
@@ -77,7 +77,7 @@ public final class PoolCreator {
   /// Erases the superblock, so that a retry does not find an existing pool.
   private static void unformat(BlockDevice metadata, Exception cause) {
     try {
-      metadata.writeZeroes(0, Superblock.BLOCK_BYTES, ZeroMode.KEEP_ALLOCATED);
+      metadata.writeZeroes(0, Superblock.BLOCK_BYTES, WriteZeroesMode.KEEP_ALLOCATED);
       metadata.flush();
     } catch (IOException e) {
       cause.addSuppressed(e);

@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
@@ -421,7 +421,7 @@ public final class ThinVolumeManager implements Closeable {
       long target = Math.min(newBytes, PoolMetadata.maxBytes());
       if (target > before) {
         metadataFile.extend(target);
-        metadataFile.writeZeroes(before, target - before, ZeroMode.KEEP_ALLOCATED);
+        metadataFile.writeZeroes(before, target - before, WriteZeroesMode.KEEP_ALLOCATED);
       }
       // Allocate the entire file: an earlier attempt may have extended it and then run out of
       // space.

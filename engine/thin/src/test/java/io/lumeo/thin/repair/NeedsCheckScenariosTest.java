@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.DiskFault.Operation;
 import io.lumeo.testing.SeededTest;
@@ -261,7 +261,7 @@ class NeedsCheckScenariosTest {
     var pool = scenario.pool();
     assertThatThrownBy(() -> device.write(BLOCK, bytes(7, 100)))
         .isInstanceOf(StorageException.ReadOnly.class);
-    assertThatThrownBy(() -> device.writeZeroes(0, BLOCK, ZeroMode.MAY_PUNCH))
+    assertThatThrownBy(() -> device.writeZeroes(0, BLOCK, WriteZeroesMode.MAY_PUNCH))
         .isInstanceOf(StorageException.ReadOnly.class);
     for (var message :
         new String[] {

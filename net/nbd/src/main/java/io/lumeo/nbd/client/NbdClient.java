@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -197,10 +197,10 @@ public final class NbdClient implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkWritable(offset, lengthBytes);
     if (negotiated.has(NbdProtocol.FLAG_SEND_WRITE_ZEROES)) {
-      int flags = mode == ZeroMode.KEEP_ALLOCATED ? NbdProtocol.CMD_FLAG_NO_HOLE : 0;
+      int flags = mode == WriteZeroesMode.KEEP_ALLOCATED ? NbdProtocol.CMD_FLAG_NO_HOLE : 0;
       sendRange(NbdCommand.WRITE_ZEROES, flags, offset, lengthBytes);
       return;
     }

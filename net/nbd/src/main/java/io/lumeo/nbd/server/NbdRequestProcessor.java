@@ -2,7 +2,7 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.NbdProtocol;
@@ -581,7 +581,7 @@ final class NbdRequestProcessor {
       throw new StorageException.Unsupported("fast zeroing is not supported for this range");
     }
     var mode =
-        (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0 ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED;
+        (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0 ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
     try {
       device.writeZeroes(offset, lengthBytes, mode);
     } catch (StorageException.Unsupported e) {

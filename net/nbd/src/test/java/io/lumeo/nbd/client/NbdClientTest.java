@@ -8,7 +8,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.GatedDevice;
 import io.lumeo.nbd.NbdExportInfo;
@@ -71,8 +71,8 @@ class NbdClientTest {
   void discardsAndZeroesReachTheDevice() throws IOException {
     client.writeThrough(0, MemorySegment.ofArray(random(32_768)));
     client.discard(0, 16_384);
-    client.writeZeroes(16_384, 8192, ZeroMode.KEEP_ALLOCATED);
-    client.writeZeroes(24_576, 8192, ZeroMode.MAY_PUNCH);
+    client.writeZeroes(16_384, 8192, WriteZeroesMode.KEEP_ALLOCATED);
+    client.writeZeroes(24_576, 8192, WriteZeroesMode.MAY_PUNCH);
     assertThat(read(server.device, 0, 32_768)).containsOnly(0);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.SeededTest;
@@ -58,7 +58,7 @@ class NbdModelTest {
         Arrays.fill(model, offset, offset + length, (byte) 0);
       }
       case 4 -> {
-        var mode = random.nextBoolean() ? ZeroMode.KEEP_ALLOCATED : ZeroMode.MAY_PUNCH;
+        var mode = random.nextBoolean() ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH;
         device.writeZeroes(offset, length, mode);
         Arrays.fill(model, offset, offset + length, (byte) 0);
       }

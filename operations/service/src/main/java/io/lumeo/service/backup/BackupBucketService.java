@@ -9,7 +9,7 @@ import io.lumeo.copies.buckets.BackupRepository;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.S3ObjectStore;
 import io.lumeo.copies.buckets.SnapshotBackup;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
@@ -66,7 +66,7 @@ public final class BackupBucketService implements AutoCloseable {
   ///
   /// @throws StorageSystemException if the backup is missing, unreadable or damaged
   public SnapshotBackup verify(String name) throws StorageSystemException {
-    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       return bucket.verify(name, progress);
     }
   }
@@ -173,7 +173,7 @@ public final class BackupBucketService implements AutoCloseable {
     }
     context.confirm("%s in %s will be permanently deleted".formatted(description, bucket.name()));
 
-    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       return new DeletedBackups(
           description,
           runAudited(verb, "permanently delete", copies, () -> operation.run(progress)));

@@ -10,7 +10,7 @@ import io.lumeo.copies.buckets.SnapshotBackup;
 import io.lumeo.copies.buckets.SnapshotDownloader;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -89,7 +89,7 @@ record BackupRestorer(LocalServiceContext context) {
               + HumanFormat.bytes(manifest.dataBytes())
               + SnapshotCopyRun.suffix(download.sectorSizes().warnings()));
     }
-    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       var copied =
           run.recorded(
               host,

@@ -8,7 +8,7 @@ import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.SnapshotUploader;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotOperationResults;
@@ -108,7 +108,7 @@ public record BackupService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var upload = uploadOf(source, bucket);
     var backupName = name == null ? source.snapshot().name() : name;
-    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       return run.recorded(
           source.host(),
           source.snapshot().uuid(),

@@ -19,7 +19,7 @@ import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.HostResults;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.change.ManualChangeChecks;
 import io.lumeo.service.config.ConfigurationStore;
@@ -185,7 +185,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   private <T> T run(
       Endpoints endpoints, boolean audits, VolumeMigrator.Work<VolumeMigrator, T> work)
       throws StorageSystemException, IOException, InterruptedException {
-    try (var progress = context.progress(ProgressKind.MIGRATION)) {
+    try (var progress = context.progress(ProgressActivity.MIGRATION)) {
       return work.with(migrator(progress, audits));
     } finally {
       context.refresh(endpoints.source().name());

@@ -4,7 +4,7 @@ import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.copies.SnapshotCopyResult;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.StateDatabaseSession;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
@@ -100,7 +100,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
     }
     context.requester().setAudited(true);
     try (var workspace = context.workspace(found.configuration());
-        var progress = context.progress(ProgressKind.TRANSFER)) {
+        var progress = context.progress(ProgressActivity.TRANSFER)) {
       return found.report(
           found.done(
               run(workspace)
@@ -122,7 +122,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
           "another snapshot of this volume is being copied to %s; wait for that copy to finish"
               .formatted(job.to().host().name()));
     }
-    try (var progress = context.progress(ProgressKind.TRANSFER)) {
+    try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       context.requester().setAudited(true);
       return run.copy(job, progress);
     } finally {

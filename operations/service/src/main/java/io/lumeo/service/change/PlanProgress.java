@@ -2,7 +2,7 @@ package io.lumeo.service.change;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.UserInteraction;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class PlanProgress implements ProgressMonitor {
       throws StorageSystemException, IOException {
     var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
     while (true) {
-      try (var listener = requester.progress(ProgressKind.STEPS)) {
+      try (var listener = requester.progress(ProgressActivity.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
       } catch (StorageSystemException.Busy busy) {
         if (requester.busyTimeout().isZero()

@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.fuse.FuseMount;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.health.HealthStatus;
@@ -172,7 +172,7 @@ public record ClusterFileService(SelectedCluster cluster) {
                       "run '%s' to check all disks, or specify one of its files: {command}"
                           .formatted(RemedyAction.SCRUB_CLUSTER.of().command())));
           var file = FileNameResolver.file(files, name);
-          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
             var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
             var repair =
                 files.repair(file, flaws, (done, all) -> bar.report("repairing", done, all));
@@ -240,7 +240,7 @@ public record ClusterFileService(SelectedCluster cluster) {
     return withFiles(
         "collect garbage",
         files -> {
-          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
             return files.collect((done, total) -> bar.report("compacting", done, total));
           }
         });
@@ -274,7 +274,7 @@ public record ClusterFileService(SelectedCluster cluster) {
     return withFiles(
         action,
         files -> {
-          try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+          try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
             var confirmed = preparation.of(new FileChangePlanner(files, cluster), bar);
             return cluster.change(verb, "files", action, () -> apply(action, confirmed));
           }
@@ -312,6 +312,6 @@ public record ClusterFileService(SelectedCluster cluster) {
   }
 
   private FileTransfer transfer(VersionedFileStore files) {
-    return new FileTransfer(files, cluster.context().progress(ProgressKind.STEPS), stop());
+    return new FileTransfer(files, cluster.context().progress(ProgressActivity.STEPS), stop());
   }
 }

@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.status.MasterRestoreReport;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.EnvironmentVariables;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.StorageAddress;
@@ -47,7 +47,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     try (var place = ClusterBackupLocation.of(location, variables::get)) {
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       ClusterBackupSummary taken;
-      try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+      try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
         taken =
             cluster.change(
                 "cluster.backup",
@@ -57,7 +57,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
       }
       done.accept(taken);
       if (keep != null) {
-        try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+        try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
           place.expire(kind, taken.takenAt().minus(keep), bar);
         }
       }
@@ -154,7 +154,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     var options =
         new ClusterFileRecovery.Options(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
-    try (var bar = cluster.context().progress(ProgressKind.STEPS)) {
+    try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {
       var administration = cluster.administration();
       return dryRun
           ? administration.recoverFiles(options, bar)

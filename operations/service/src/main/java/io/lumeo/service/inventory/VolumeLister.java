@@ -4,7 +4,7 @@ import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.inventory.InventoryService.InventoryListing;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
@@ -284,7 +284,7 @@ public final class VolumeLister {
       ResolvedStorageSystem target, Inventory inventory, List<Volume> volumes)
       throws StorageSystemException, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
-    try (var progress = context.progress(ProgressKind.STEPS)) {
+    try (var progress = context.progress(ProgressActivity.STEPS)) {
       return ExclusiveSizeCache.at(
           target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
     }

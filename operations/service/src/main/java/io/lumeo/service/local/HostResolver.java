@@ -277,7 +277,7 @@ public final class HostResolver {
   private ManagedHost pool(HostSettings settings, Path pool, CommandRunner commands, Path state) {
     var instrumented = new InstrumentedCommandRunner(commands, environment.time());
     var inspector =
-        new OwnerWarningInspector(
+        new ForeignPoolWarningInspector(
             pool, NbdVolumeInspector.create(instrumented, commands instanceof RootHelperClient));
     var name = settings.name();
     var time = environment.time();

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.TuningResultStore;
 import io.lumeo.service.ConfirmationDeclinedException;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseLocation;
@@ -58,7 +58,7 @@ public record TuningService(
     var system = located.configured();
     context.requester().stop().arm();
     try (var database = StateDatabase.open(baseline(located.state(), system.configuration()));
-        var progress = context.progress(ProgressKind.STEPS)) {
+        var progress = context.progress(ProgressActivity.STEPS)) {
       return work.run(
           new StorageTuner(
               system.setup().commands(),

@@ -7,7 +7,7 @@ import io.lumeo.pools.NbdExportController;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStatusLineView;
 import io.lumeo.pools.ThinPoolView;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
@@ -229,7 +229,7 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
   }
 
   private <T> T runWithProgress(String label, ProgressTask<T> work) throws IOException {
-    try (var progress = context.progress(ProgressKind.STEPS)) {
+    try (var progress = context.progress(ProgressActivity.STEPS)) {
       return pool.runExclusively(() -> work.run(labeled(label, progress)));
     }
   }

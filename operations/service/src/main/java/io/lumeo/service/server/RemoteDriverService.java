@@ -3,7 +3,7 @@ package io.lumeo.service.server;
 import io.lumeo.agent.InstallationId;
 import io.lumeo.agent.change.ChangeRequest;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.client.RemoteDriverMessages.DriverDetails;
 import io.lumeo.service.client.RemoteDriverMessages.UnfinishedPlans;
@@ -117,7 +117,7 @@ public final class RemoteDriverService {
               return true;
             });
     verb.ifPresent(request::recordedAs);
-    try (var progress = context.progress(ProgressKind.STEPS)) {
+    try (var progress = context.progress(ProgressActivity.STEPS)) {
       return systems.changes().change(request.reportingTo(progress)).outcome().orElseThrow();
     } finally {
       context.refresh(planned.name());
@@ -138,7 +138,7 @@ public final class RemoteDriverService {
       return PlanOutcome.alreadyFinished(id);
     }
     context.requester().setAudited(true);
-    try (var progress = context.progress(ProgressKind.STEPS)) {
+    try (var progress = context.progress(ProgressActivity.STEPS)) {
       return finish
           ? systems.changes().finish(system, context.author(), unfinished.get(), progress)
           : systems.changes().undo(system, context.author(), unfinished.get(), progress);

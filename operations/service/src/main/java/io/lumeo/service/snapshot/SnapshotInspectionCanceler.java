@@ -2,7 +2,7 @@ package io.lumeo.service.snapshot;
 
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.CloseableProgressMonitor;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.UserInteraction;
 import java.time.Duration;
@@ -31,7 +31,7 @@ final class SnapshotInspectionCanceler implements ProgressMonitor, AutoCloseable
   static SnapshotInspectionCanceler arm(UserInteraction requester) {
     var stop = requester.stop();
     stop.arm();
-    var armed = new SnapshotInspectionCanceler(stop, requester.progress(ProgressKind.STEPS));
+    var armed = new SnapshotInspectionCanceler(stop, requester.progress(ProgressActivity.STEPS));
     Thread.ofVirtual().name("inspection stop").start(armed::awaitSignal);
     return armed;
   }

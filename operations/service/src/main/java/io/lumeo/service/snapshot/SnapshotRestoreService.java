@@ -10,7 +10,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
-import io.lumeo.service.ProgressKind;
+import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
@@ -90,7 +90,7 @@ public record SnapshotRestoreService(ServiceContext context) {
       throws StorageSystemException, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
-        var progress = context.progress(ProgressKind.STEPS)) {
+        var progress = context.progress(ProgressActivity.STEPS)) {
       if (found.host().throughHelper()) {
         throw new StorageSystemException.Denied(
             "the root helper does not give access to volume content");

@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
@@ -91,8 +91,8 @@ final class CrossExtentRange {
   /// NBD guarantees nothing after a trim, but a cluster zeroes the fully covered data blocks.
   private void zero(NbdClient client, Random random) throws IOException {
     switch (random.nextInt(4)) {
-      case 0 -> client.writeZeroes(start, BYTES, ZeroMode.KEEP_ALLOCATED);
-      case 1 -> client.writeZeroes(start, BYTES, ZeroMode.MAY_PUNCH);
+      case 0 -> client.writeZeroes(start, BYTES, WriteZeroesMode.KEEP_ALLOCATED);
+      case 1 -> client.writeZeroes(start, BYTES, WriteZeroesMode.MAY_PUNCH);
       default -> client.discard(start, BYTES);
     }
   }

@@ -7,7 +7,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.FileDevice.AccessMode;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.TestMountCleaner;
@@ -37,8 +37,8 @@ class FileDeviceOnRealDevicesIT {
       assertThat(device.sizeBytes()).isEqualTo(16 * MIB);
       byte[] model = DeviceContents.random(new Random(1), 16 * MIB);
       device.write(0, MemorySegment.ofArray(model));
-      for (var mode : ZeroMode.values()) {
-        int start = mode == ZeroMode.MAY_PUNCH ? 1_000_001 : 5_000_001;
+      for (var mode : WriteZeroesMode.values()) {
+        int start = mode == WriteZeroesMode.MAY_PUNCH ? 1_000_001 : 5_000_001;
         device.writeZeroes(start, 777_777, mode);
         Arrays.fill(model, start, start + 777_777, (byte) 0);
         device.writeZeroes(start + MIB, 100, mode);

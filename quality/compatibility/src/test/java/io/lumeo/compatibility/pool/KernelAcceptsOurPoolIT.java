@@ -6,7 +6,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.SliceDevice;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.compatibility.DeviceContents;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.SeededTest;
@@ -132,7 +132,7 @@ class KernelAcceptsOurPoolIT {
   /// snapshot.
   private static void expectRepairToFindTheKernelsSnapshot(PoolFiles files) throws IOException {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
-      metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
+      metadata.writeZeroes(0, 4 * KIB, WriteZeroesMode.KEEP_ALLOCATED);
     }
     try (var recovery = new PoolMetadataRecovery(files, null, 0)) {
       var report = recovery.repair(0, 0, PoolProgressMonitor.NONE);
@@ -384,7 +384,7 @@ class KernelAcceptsOurPoolIT {
             int length = 1 + random.nextInt(300_000);
             int offset = random.nextInt(SIZE - length);
             if (dice < 5) {
-              device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH);
+              device.writeZeroes(offset, length, WriteZeroesMode.MAY_PUNCH);
               Arrays.fill(devices.get(id), offset, offset + length, (byte) 0);
             } else {
               byte[] bytes = DeviceContents.random(random, length);

@@ -1,7 +1,7 @@
 package io.lumeo.storage.content;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.ZeroMode;
+import io.lumeo.block.WriteZeroesMode;
 import io.lumeo.storage.IoExceptionMapper;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeTags;
@@ -80,7 +80,7 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
         "zero",
         0,
         sizeBytes,
-        (offset, _, length) -> device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH));
+        (offset, _, length) -> device.writeZeroes(offset, length, WriteZeroesMode.MAY_PUNCH));
   }
 
   @Override

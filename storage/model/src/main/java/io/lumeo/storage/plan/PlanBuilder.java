@@ -73,7 +73,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Looks up a volume or snapshot.
   ///
-  /// @throws NotFound if there is none
+  /// @throws StorageSystemException.NotFound if there is none
   protected abstract VolumeRef volume(String uuid) throws StorageSystemException;
 
   /// The volume or snapshot that occupies a name. If the system has a namespace per volume, that of
@@ -274,7 +274,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
 
   /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
   ///
-  /// @throws NotFound if the volume or the snapshot does not exist
+  /// @throws StorageSystemException.NotFound if the volume or the snapshot does not exist
   public final String describeRollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
       throws StorageSystemException {
     var name = volume(change.volume()).name();
@@ -307,7 +307,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Names and tags a snapshot of the volume `origin`.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  /// @throws NotFound if the origin does not exist
+  /// @throws StorageSystemException.NotFound if the origin does not exist
   public final NameAndTags newSnapshot(String origin, String name, Collection<String> tags)
       throws StorageSystemException {
     return claim(name, origin, null, derivedTags(origin, tags));
@@ -316,7 +316,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// Names and tags a clone.
   ///
   /// @throws Refused if the name is taken, or the name or a tag is invalid
-  /// @throws NotFound if the source does not exist
+  /// @throws StorageSystemException.NotFound if the source does not exist
   public final NameAndTags newClone(Change.CreateClone change) throws StorageSystemException {
     var tags =
         derivedTags(

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Combinators for futures that fail with a [ClusterException]. Any other failure is a bug, and
-/// propagates to the [EventLoop#onComplete] call that ends the chain.
+/// propagates to the [io.lumeo.cluster.protocol.EventLoop#onComplete] call that ends the chain.
 public final class ClusterFutures {
   private ClusterFutures() {}
 

@@ -43,7 +43,7 @@ public final class ReplicaFencer {
   }
 
   /// Prepares an extent's pending generation. Once the first replica has succeeded, the others have
-  /// [ClusterTimeouts#replica] to follow.
+  /// [io.lumeo.cluster.protocol.ClusterTimeouts#replica] to follow.
   CompletableFuture<FenceResult> prepare(
       ExtentMetadata extent, List<String> nodes, DatanodeRequest.SessionMode session) {
     var request = new DatanodeRequest.PrepareReplicas(List.of(prepareEntry(extent, session)));

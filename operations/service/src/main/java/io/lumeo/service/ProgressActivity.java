@@ -1,7 +1,7 @@
 package io.lumeo.service;
 
 /// The kind of work that reports progress.
-public enum ProgressKind {
+public enum ProgressActivity {
   /// Counts steps or blocks.
   STEPS,
   /// Counts bytes.

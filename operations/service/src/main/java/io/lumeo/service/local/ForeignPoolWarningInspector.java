@@ -14,15 +14,15 @@ import java.util.function.Consumer;
 /// prompt: the configuration lists the pool, and inspections run unattended.
 ///
 /// @param pool the pool directory
-record OwnerWarningInspector(Path pool, VolumeFileSystemInspector inspector, Consumer<String> warn)
+record ForeignPoolWarningInspector(Path pool, VolumeFileSystemInspector inspector, Consumer<String> warn)
     implements VolumeFileSystemInspector {
   /// Creates an inspector that warns in the log. Logging is initialized lazily.
-  OwnerWarningInspector(Path pool, VolumeFileSystemInspector inspector) {
+  ForeignPoolWarningInspector(Path pool, VolumeFileSystemInspector inspector) {
     this(
         pool,
         inspector,
         text ->
-            System.getLogger(OwnerWarningInspector.class.getName())
+            System.getLogger(ForeignPoolWarningInspector.class.getName())
                 .log(System.Logger.Level.WARNING, text));
   }
 
