@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has failed"
           description: "No volume of the pool can be read or written."
-          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nBack up the metadata before a repair. The backup is small, and a second repair may lose data that the first repair preserved."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only\nBack up the pool metadata before a repair; the backup is small. Repeating a repair may lose more data."
       - alert: PoolReadOnly
         expr: "lumeo_thin_pool_state{state=\"ro\"} >= 1"
         labels:
@@ -45,7 +45,7 @@ groups:
           severity: critical
           threshold: "1"
         annotations:
-          summary: "A pool's transaction id differs from LVM's metadata: {{ $labels.object }} on {{ $labels.host }}"
+          summary: "A pool's transaction id differs from the id in LVM's metadata: {{ $labels.object }} on {{ $labels.host }}"
           description: "LVM will reject every change to the pool and will not reactivate it. The usual cause is vgcfgrestore. Keep the pool active and copy the data off first."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DeviceMissing
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "Volume group {{ $labels.vg }} on {{ $labels.host }} is missing {{ $value }} of its devices"
           description: "Volumes on these devices are lost or have no redundancy, and most changes to the volume group fail."
-          next_steps: "pvs -o+pv_missing,pv_uuid # read-only; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the troubleshooting guide.\nlumeo doctor --host '{{ $labels.host }}' # read-only\nDo not remove the device from the volume group until you know which volumes use it."
+          next_steps: "pvs -o+pv_missing,pv_uuid # read-only; run it on host {{ $labels.host }}\nReconnect the missing device (check cable, multipath and power). If its LVM label was overwritten, see \"A group's metadata is lost\" in the troubleshooting guide.\nlumeo doctor --host '{{ $labels.host }}' # read-only\nDo not remove the device from the volume group until you know which volumes use it."
       - alert: DeviceDuplicate
         expr: "lumeo_problem{code=\"device-duplicate\"} >= 1"
         for: "120s"
@@ -65,7 +65,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Two devices claim to be the same physical volume: {{ $labels.object }} on {{ $labels.host }}"
-          description: "LVM rejects changes to their volume group, and may use the other device after a reboot."
+          description: "LVM rejects changes to the affected volume group, and may switch to the duplicate device after a reboot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DeviceShrunk
         expr: "lumeo_problem{code=\"device-shrunk\"} >= 1"
@@ -85,7 +85,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "An active volume uses a different device than LVM expects: {{ $labels.object }} on {{ $labels.host }}"
-          description: "After its next activation the volume uses the other device, whose data may be stale."
+          description: "At its next activation, the volume switches to the device that LVM expects. The data on that device may be stale."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DeviceOrphaned
         expr: "lumeo_problem{code=\"device-orphaned\"} >= 1"
@@ -115,7 +115,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A device of a volume group is read-only: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Its volumes cannot be activated for writing, and its volume group cannot be changed."
+          description: "Volumes on this device cannot be activated for writing, and its volume group cannot be changed."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DeviceFileDeleted
         expr: "lumeo_problem{code=\"device-file-deleted\"} >= 1"
@@ -125,7 +125,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The backing file of a volume group's loop device was deleted: {{ $labels.object }} on {{ $labels.host }}"
-          description: "All of its data is lost when the loop device is detached or the host shuts down."
+          description: "All of the loop device's data is lost when the device is detached or the host shuts down."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupMetadataDamaged
         expr: "lumeo_problem{code=\"group-metadata-damaged\"} >= 1"
@@ -135,7 +135,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A device's copy of LVM's metadata cannot be read: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The disk is failing, or another program writes to it. If the last good copy is lost, the volume group is lost too."
+          description: "The disk is failing, or another program writes to it. If the last good copy of the LVM metadata is lost, the volume group is lost too."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: VolumeFailed
         expr: "lumeo_problem{code=\"volume-failed\"} >= 1"
@@ -145,7 +145,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume has failed: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Some of its data cannot be read, or writes to it fail."
+          description: "Some of the volume's data cannot be read, or writes to the volume fail."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: MergeFailed
         expr: "lumeo_problem{code=\"merge-failed\"} >= 1"
@@ -164,8 +164,8 @@ groups:
           threshold: "1"
         annotations:
           summary: "Snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} is invalid"
-          description: "Its copy-on-write store overflowed, so its content is permanently lost. The origin is not affected, but cannot be rolled back to this snapshot."
-          next_steps: "lvs -o+lv_snapshot_invalid,origin {{ $labels.vg }}/{{ $labels.lv }} # read-only; run it on host {{ $labels.host }}\nTake a new snapshot with a larger store."
+          description: "The snapshot's copy-on-write store overflowed, so its content is permanently lost. The origin is not affected, but cannot be rolled back to this snapshot."
+          next_steps: "lvs -o+lv_snapshot_invalid,origin {{ $labels.vg }}/{{ $labels.lv }} # read-only; run it on host {{ $labels.host }}\nTake a new snapshot with a larger copy-on-write store."
       - alert: PoolMetadataFull
         expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_size_bytes >= 0.7"
         labels:
@@ -313,7 +313,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A missing device has returned after its volume group changed: {{ $labels.object }} on {{ $labels.host }}"
-          description: "LVM may still treat the device as missing. Otherwise the device has stale metadata, and may hold the only copy of volumes that were removed with it."
+          description: "Either LVM still treats the device as missing, or the device has stale metadata. If the device was removed from the volume group, it may hold the only copy of volumes that were removed with it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupMetadataStale
         expr: "lumeo_problem{code=\"group-metadata-stale\"} >= 1"
@@ -333,7 +333,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Several volume groups have the same name: {{ $labels.object }} on {{ $labels.host }}"
-          description: "They cannot be changed by name, and the wrong one may be activated at the next boot."
+          description: "These volume groups cannot be changed by name, and the wrong one may be activated at the next boot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DevicesFileStale
         expr: "lumeo_problem{code=\"devices-file-stale\"} >= 1"
@@ -353,7 +353,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "LVM auto-extend is configured, but dmeventd is not running or monitoring is disabled: {{ $labels.host }}"
-          description: "Pools and snapshots that are activated from now on are not extended, regardless of the thresholds."
+          description: "LVM will not automatically extend pools and snapshots that are activated from now on, however full they become."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolNotMonitored
         expr: "lumeo_thin_pool_autoextend_misconfigured >= 1"
@@ -371,7 +371,7 @@ groups:
           severity: warning
           threshold: "1"
         annotations:
-          summary: "A pool is over its threshold and was not extended: {{ $labels.object }} on {{ $labels.host }}"
+          summary: "A pool is over its auto-extend threshold and was not extended: {{ $labels.object }} on {{ $labels.host }}"
           description: "The extension failed or dmeventd does not monitor the pool, so it will fill up."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupCannotExtend
@@ -381,7 +381,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Volume group {{ $labels.vg }} on {{ $labels.host }} has only {{ $value | humanizePercentage }} of the free space needed for its next extension"
-          description: "The next automatic extension cannot use the reserve, so it will be smaller than configured or fail. The pool or snapshot will then fill up."
+          description: "The next automatic extension cannot use the reserve (space that is kept free in the volume group), so it will be smaller than configured or fail. The pool or snapshot will then fill up."
           next_steps: "vgs {{ $labels.vg }} # read-only; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolOverProvisioned
         expr: "lumeo_problem{code=\"pool-over-provisioned\"} >= 1"
@@ -410,9 +410,9 @@ groups:
           severity: warning
           threshold: "1"
         annotations:
-          summary: "Metadata of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is sufficient for only {{ $value | humanizePercentage }} of its data"
+          summary: "Metadata of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is sufficient for only {{ $value | humanizePercentage }} of its data capacity"
           description: "The metadata will fill up first. The pool then becomes read-only, even if data space is free."
-          next_steps: "Extend the metadata.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
+          next_steps: "Extend the pool's metadata.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: NoMetadataSpare
         expr: "lumeo_problem{code=\"no-metadata-spare\"} >= 1"
         for: "120s"
@@ -440,8 +440,8 @@ groups:
           severity: info
           threshold: "1"
         annotations:
-          summary: "A classic snapshot's store is not extended automatically: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The snapshot is lost when the changes to its origin exceed the size of its store."
+          summary: "A classic snapshot's copy-on-write space is not extended automatically: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The snapshot is lost when the changes to its origin volume exceed the size of its store (its copy-on-write space)."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: FileSystemBehind
         expr: "lumeo_problem{code=\"file-system-behind\"} >= 1"
@@ -471,7 +471,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A snapshot merge is waiting for its origin to be closed: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The merge starts the next time the origin is activated while not in use. Until then the origin keeps its content, and all new writes will be discarded by the merge."
+          description: "The snapshot is merged the next time the origin volume is activated while not in use. Until then the volume keeps its current content. The merge will discard anything written in the meantime."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: MoveUnfinished
         expr: "lumeo_problem{code=\"move-unfinished\"} >= 1"
@@ -501,7 +501,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume has many classic snapshots: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The first write to a block copies it once for every snapshot."
+          description: "Writes are slower, because the first write to a block copies that block once for every snapshot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotOld
         expr: "lumeo_problem{code=\"snapshot-old\"} >= 1"
@@ -531,7 +531,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A snapshot is dated in the future: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The clock is or was wrong. Retention does not delete this snapshot."
+          description: "The clock is wrong, or was wrong when the snapshot was taken. Retention rules do not delete this snapshot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: AmbiguousAtBoot
         expr: "lumeo_problem{code=\"ambiguous-at-boot\"} >= 1"
@@ -541,7 +541,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume cannot be distinguished from its snapshot or clone at boot: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The host may mount the snapshot or clone instead, and use outdated data."
+          description: "At boot, the host may mount the snapshot or clone instead of the volume, and use outdated data."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ActivationSkipped
         expr: "lumeo_problem{code=\"activation-skipped\"} >= 1"
@@ -581,7 +581,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume group has no free extents: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Extensions and new classic snapshots fail, so its thin pools and snapshots will fill up."
+          description: "Nothing in the volume group can be extended, so its thin pools and snapshots will fill up. Creating a classic snapshot also fails."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupFull
         expr: "lumeo_problem{code=\"group-full\"} >= 2"
@@ -591,7 +591,7 @@ groups:
           threshold: "2"
         annotations:
           summary: "A volume group has no free extents: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Extensions and new classic snapshots fail, so its thin pools and snapshots will fill up."
+          description: "Nothing in the volume group can be extended, so its thin pools and snapshots will fill up. Creating a classic snapshot also fails."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupMetadataFull
         expr: "lumeo_problem{code=\"group-metadata-full\"} >= 1"
@@ -601,7 +601,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The LVM metadata area of a volume group is nearly full: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Each volume and snapshot uses part of this area. When it is full, LVM rejects every change."
+          description: "Each volume and snapshot uses part of the LVM metadata area. When it is full, LVM rejects every change."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupNameTooLong
         expr: "lumeo_problem{code=\"group-name-too-long\"} >= 1"
@@ -631,7 +631,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The metadata backup of a volume group is outdated: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Newer volumes cannot be recovered if the device labels are overwritten. LVM updates the backup automatically unless its directory is full or not writable."
+          description: "Volumes created since the last metadata backup cannot be recovered if the device labels are overwritten. LVM updates the backup automatically unless the backup directory is full or not writable."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ArchiveTooLarge
         expr: "lumeo_problem{code=\"archive-too-large\"} >= 1"
@@ -641,7 +641,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "LVM's metadata archive has thousands of files: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Every change adds two files and scans the whole directory. LVM's retain_min and retain_days are minimums, not limits."
+          description: "Every LVM change adds two files to the archive directory and scans all of it. The LVM settings retain_min and retain_days set the minimum to keep, not a maximum."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: GroupNotUsable
         expr: "lumeo_problem{code=\"group-not-usable\"} >= 1"
@@ -651,7 +651,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A volume group is exported or belongs to another host: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Its volumes are not used or managed on this host."
+          description: "The volume group's volumes are not used or managed on this host."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DeviceGrown
         expr: "lumeo_problem{code=\"device-grown\"} >= 1"
@@ -681,7 +681,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pool ignores discards: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Space freed by file systems never returns to the pool, so its usage only grows. The pool must be inactive to change this."
+          description: "Space freed by file systems never returns to the pool, so its usage only grows. To enable discards, deactivate the pool first."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: MetadataSnapshotHeld
         expr: "lumeo_problem{code=\"metadata-snapshot-held\"} >= 1"
@@ -691,7 +691,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A metadata snapshot was reserved and not released: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Replaced metadata blocks stay allocated until the snapshot is released. If no thin_delta or thin_ls is running, an earlier run was interrupted."
+          description: "Old metadata blocks cannot be freed until the metadata snapshot is released. Unless thin_delta or thin_ls is running now, the snapshot was left by a run that was interrupted."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PoolInactive
         expr: "lumeo_problem{code=\"pool-inactive\"} >= 1"
@@ -721,7 +721,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A temporary inspection clone was left behind: {{ $labels.object }} on {{ $labels.host }}"
-          description: "If no inspection is running, an earlier inspection was interrupted. The clone retains blocks of its snapshot."
+          description: "Unless a snapshot is being inspected now, this clone was left by an inspection that was interrupted. The clone prevents the blocks of its snapshot from being freed."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: RepairCopyKept
         expr: "lumeo_problem{code=\"repair-copy-kept\"} >= 1"
@@ -741,7 +741,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A storage tool reports a warning: {{ $labels.host }}"
-          description: "The warning comes from one of the host's own tools."
+          description: "The warning comes from one of the host's own storage tools (LVM or Ceph)."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ToolWarning
         expr: "lumeo_problem{code=\"tool-warning\"} >= 2"
@@ -751,7 +751,7 @@ groups:
           threshold: "2"
         annotations:
           summary: "A storage tool reports a warning: {{ $labels.host }}"
-          description: "The warning comes from one of the host's own tools."
+          description: "The warning comes from one of the host's own storage tools (LVM or Ceph)."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: NoQuorum
         expr: "lumeo_problem{code=\"no-quorum\"} >= 1"
@@ -761,7 +761,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The masters of a cluster have no quorum: {{ $labels.host }}"
-          description: "No changes or repairs are possible, and a volume's I/O stops as soon as it needs the masters."
+          description: "The cluster cannot apply changes or repair data, and a volume's I/O stops as soon as it requires a response from the masters."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: MastersRolledBack
         expr: "lumeo_problem{code=\"masters-rolled-back\"} >= 1"
@@ -770,7 +770,7 @@ groups:
           severity: critical
           threshold: "1"
         annotations:
-          summary: "The masters of a cluster were rolled back: {{ $labels.host }}"
+          summary: "The masters of a cluster were rolled back to an older state: {{ $labels.host }}"
           description: "The cluster does not serve or delete data until the masters are restored."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DataUnavailable
@@ -801,7 +801,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A disk of a datanode has failed: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Its capacity is lost, and its replicas are rebuilt on other disks."
+          description: "The disk's capacity is lost, and its replicas are rebuilt on other disks."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ReplicasMissing
         expr: "lumeo_problem{code=\"replicas-missing\"} >= 1"
@@ -821,7 +821,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A replica has checksum errors and is not repaired yet: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Damaged blocks are never returned, and are lost if no other replica has them."
+          description: "Damaged blocks are never returned to clients. Their data is lost if no other replica has an intact copy."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ReplicasColocated
         expr: "lumeo_problem{code=\"replicas-colocated\"} >= 1"
@@ -830,8 +830,8 @@ groups:
           severity: warning
           threshold: "1"
         annotations:
-          summary: "Replicas share a zone or a host: {{ $labels.object }} on {{ $labels.host }}"
-          description: "A failure of that zone or host loses two replicas."
+          summary: "Replicas of the same data share a zone or a host: {{ $labels.object }} on {{ $labels.host }}"
+          description: "If the shared zone or host fails, two replicas of the same data are lost at once."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ZonesTooFew
         expr: "lumeo_problem{code=\"zones-too-few\"} >= 1"
@@ -851,7 +851,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Files cannot be erasure-coded: {{ $labels.object }} on {{ $labels.host }}"
-          description: "The files stay replicated, and use more space than their rule intends."
+          description: "The files stay replicated, and use more space than they would with erasure coding."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: RestoreUnfinished
         expr: "lumeo_problem{code=\"restore-unfinished\"} >= 1"
@@ -881,7 +881,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A cluster is running slowly: {{ $labels.object }} on {{ $labels.host }}"
-          description: "A write takes as long as its slowest replica."
+          description: "Each write takes as long as the slowest replica needs to store it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: DiskNearlyFull
         expr: "lumeo_problem{code=\"disk-nearly-full\"} >= 1"
@@ -901,7 +901,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A pool keeps too few replicas: {{ $labels.object }} on {{ $labels.host }}"
-          description: "One failure during a repair can lose data if the pool has only two replicas or accepts writes with one."
+          description: "If the pool has only two replicas, or accepts writes with only one replica online, a failure during a repair can lose data."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: FlagLeftSet
         expr: "lumeo_problem{code=\"flag-left-set\"} >= 1"
@@ -911,7 +911,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A maintenance flag is set: {{ $labels.object }} on {{ $labels.host }}"
-          description: "While the flag is set, the cluster suspends some of its repair, scrubbing or client I/O."
+          description: "While the maintenance flag is set, the cluster may suspend repair, scrubbing or client I/O, depending on the flag."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: ClockSkew
         expr: "lumeo_problem{code=\"clock-skew\"} >= 1"
@@ -921,7 +921,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The clocks of a cluster are out of sync: {{ $labels.object }} on {{ $labels.host }}"
-          description: "Its nodes may lose quorum and reject client authentication tickets."
+          description: "The cluster's nodes may lose quorum and reject client authentication tickets."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: VersionsMixed
         expr: "lumeo_problem{code=\"versions-mixed\"} >= 1"
@@ -980,8 +980,8 @@ groups:
           severity: warning
           threshold: "86400"
         annotations:
-          summary: "The store of snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }}"
-          description: "Based on past growth, there is a 10 % chance that the store is full by then. The snapshot is then lost; its origin is not affected."
+          summary: "The copy-on-write store of snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }}"
+          description: "Based on past growth, there is a 10 % chance that the snapshot's copy-on-write store is full by the forecast time. The snapshot is then lost; its origin is not affected."
           next_steps: "Extend the snapshot, or delete it if it is no longer needed.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotStoreFillingFast
         expr: "lumeo_snapshot_cow_burn_time_to_full_seconds < 1800"
@@ -989,8 +989,8 @@ groups:
           severity: critical
           threshold: "1800"
         annotations:
-          summary: "The store of snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} will be full in {{ $value | humanizeDuration }} at the current rate"
-          description: "The write rate is much higher than usual. When the store is full, the snapshot is lost."
+          summary: "The copy-on-write store of snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} will be full in {{ $value | humanizeDuration }} at the current rate"
+          description: "The write rate is much higher than usual. When its copy-on-write store is full, the snapshot is lost."
           next_steps: "Extend the snapshot immediately.\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: SnapshotCleanUpFailed
         expr: "lumeo_cleanup_failed >= 1"
@@ -1017,8 +1017,8 @@ groups:
           threshold: "1"
         annotations:
           summary: "LVM's next extension of pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} will exceed the limits of its growth rule"
-          description: "LVM ignores the maximum and the reserve. Its next extension will exceed the pool's maximum size, use the volume group's reserve, or fail for lack of space."
-          next_steps: "lumeo grow explain --host '{{ $labels.host }}' # read-only\nAdd a device to the volume group, raise the maximum, or set 'mode: managed' so that Lumeo extends the pool within its limits."
+          description: "LVM's auto-extend ignores the limits configured in Lumeo. The next extension will exceed the pool's maximum size, use the reserve of free space in the volume group, or fail for lack of space."
+          next_steps: "lumeo grow explain --host '{{ $labels.host }}' # read-only\nAdd a device to the volume group, raise the maximum size in the growth rule, or set 'mode: managed' so that Lumeo extends the pool within the rule's limits."
       - alert: PoolFullSoon
         expr: "lumeo_thin_pool_time_to_full_seconds{quantile=\"0.1\"} < 604800"
         for: "300s"
@@ -1027,8 +1027,8 @@ groups:
           threshold: "604800"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }} ({{ $labels.resource }})"
-          description: "Based on past growth, there is a 10 % chance that the pool is full by then."
-          next_steps: "lumeo forecast '{{ $labels.vg }}/{{ $labels.pool }}' --host '{{ $labels.host }}' # read-only\nPlan an extension, or delete unneeded data."
+          description: "Based on past growth, there is a 10 % chance that the pool is full by the forecast time."
+          next_steps: "lumeo forecast '{{ $labels.vg }}/{{ $labels.pool }}' --host '{{ $labels.host }}' # read-only\nPlan to extend the pool, or delete unneeded data."
       - alert: PoolFillingFast
         expr: "lumeo_thin_pool_burn_time_to_full_seconds < 1800"
         labels:
@@ -1046,8 +1046,8 @@ groups:
           threshold: "604800"
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }}"
-          description: "Based on past growth, there is a 10 % chance that the file system is full by then."
-          next_steps: "df -h {{ $labels.mountpoint }} # read-only; run it on host {{ $labels.host }}\nPlan an extension, or delete unneeded data."
+          description: "Based on past growth, there is a 10 % chance that the file system is full by the forecast time."
+          next_steps: "df -h {{ $labels.mountpoint }} # read-only; run it on host {{ $labels.host }}\nPlan to extend the volume, or delete unneeded data."
       - alert: FileSystemFillingFast
         expr: "lumeo_filesystem_burn_time_to_full_seconds < 1800"
         labels:
@@ -1065,7 +1065,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Policy {{ $labels.policy }} matches no volume on any host"
-          description: "The policy protects nothing: it contains a wrong name, or its volumes were deleted or renamed."
+          description: "The policy takes no snapshots: a name in it is wrong, or its volumes were deleted or renamed."
           next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nlumeo volume list # read-only\nCorrect the policy's volumes, or turn it off with 'enabled: false'."
       - alert: GrowthRuleMatchesNothing
         expr: "lumeo_growth_rule_objects < 1"
@@ -1094,7 +1094,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Policy {{ $labels.policy }} on {{ $labels.host }} did not take all of its snapshots"
-          description: "Changes since the previous run are unprotected until the next scheduled run."
+          description: "Data written since the policy's previous run is not in any of its snapshots until the next scheduled run."
           next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' # read-only\nFix the error shown in the audit log, then run the policy; test it with a dry run.\nlumeo policy run '{{ $labels.policy }}' --dry-run # read-only"
       - alert: PolicyOverdue
         expr: "lumeo_policy_overdue >= 1"
@@ -1113,7 +1113,7 @@ groups:
         annotations:
           summary: "Snapshots of policy {{ $labels.policy }} on {{ $labels.host }} failed verification"
           description: "The newest snapshot may be unusable, and its volume may be damaged too. Do not rely on these snapshots until one passes verification."
-          next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' --verb snapshot.verify # read-only\nPut a hold on the older snapshots, and verify them manually."
+          next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' --verb snapshot.verify # read-only\nPut a hold on the older snapshots to prevent their deletion, and verify them manually."
       - alert: VerificationOld
         expr: "time() - lumeo_verify_last_success_timestamp_seconds >= 691200"
         labels:
@@ -1140,7 +1140,7 @@ groups:
           threshold: "172800"
         annotations:
           summary: "The newest snapshots that policy {{ $labels.policy }} copied from {{ $labels.host }} to {{ $labels.target }} are {{ $value | humanizeDuration }} old"
-          description: "If the host fails, all data written since then is lost."
+          description: "The target has data only up to the last copied snapshot. If the host fails, all data written since then is lost."
           next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
       - alert: HostDown
         expr: "lumeo_host_up < 1"
@@ -1150,7 +1150,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Host {{ $labels.host }} is not responding"
-          description: "Monitoring, snapshots and extensions have stopped on this host. Its other alerts keep their last state."
+          description: "Monitoring, snapshots and automatic extensions have stopped on this host. The host's other alerts are not updated until it responds."
           next_steps: "lumeo host show --host '{{ $labels.host }}' # read-only"
       - alert: InventoryOld
         expr: "lumeo_inventory_age_seconds >= 900"
@@ -1188,7 +1188,7 @@ groups:
           severity: warning
           threshold: "0.1"
         annotations:
-          summary: "Operations on volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} take {{ $value | humanizeDuration }}"
+          summary: "Operations on volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} take {{ $value | humanizeDuration }} to complete"
           description: "Applications that use this volume are slowed down."
           next_steps: "iostat -x 5 3 # read-only; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: PlanUnfinished
@@ -1208,7 +1208,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The audit log is corrupt or cannot be written"
-          description: "Parts that were modified, truncated or rewritten cannot be trusted. While the log cannot be written, all changes are rejected on every host."
+          description: "Any part of the audit log that was modified, truncated or rewritten cannot be trusted. While the log cannot be written, all changes are rejected on every host."
           next_steps: "lumeo audit verify # read-only\nCheck whether the disk that holds the audit log is full."
       - alert: ChannelFailing
         expr: "lumeo_alert_channel_failing >= 1"

@@ -22,7 +22,7 @@ public class CliChangeOptions extends StorageSystemOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "Cancel after this time, once the current step ends (default: never).")
+      description = "Cancel after this time; a running step finishes first (default: never).")
   @Nullable Duration timeout;
 
   /// Called by picocli.

@@ -10,7 +10,8 @@ public class CliHostOptions extends CliConfigurationOptions {
       names = "--host",
       paramLabel = "HOST",
       description =
-          "Select a configured host. Single-system commands also accept 'local' or any SSH host.")
+          "Select a configured host. Commands that act on one system also accept 'local'"
+              + " or any SSH host.")
   @Nullable String host;
 
   @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")

@@ -31,7 +31,8 @@ public enum ExitCode {
   WOULD_CHANGE(10, "a dry run found changes to apply"),
   EXISTS(11, "the object already exists"),
   OUT_OF_SPACE(12, "no space left in the pool, its file system, the volume group or the quota"),
-  UNSUPPORTED(13, "read-only, or not supported in this mode or for this kind of volume"),
+  UNSUPPORTED(
+      13, "the target is read-only, or its mode or volume type does not support the operation"),
   DAMAGED(14, "a check found problems, or the files do not contain a pool"),
   UNREACHABLE(15, "the host or server is unreachable, or the pool has failed");
 

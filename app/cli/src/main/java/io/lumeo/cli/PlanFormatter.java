@@ -53,7 +53,8 @@ public final class PlanFormatter {
     }
     for (var lost : report.deselections()) {
       lines.add(
-          "warning: policy '%s' selects by name, and no longer takes snapshots of this volume; %s"
+          ("warning: policy '%s' selects volumes by name, and no longer takes snapshots of"
+                  + " this volume; %s")
               .formatted(lost.policy(), lost.remedy().text()));
     }
     return lines;

@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 public class StorageSystemOptions extends CliHostOptions {
   /// The help of `--state`.
   public static final String STATE =
-      "Directory for plans and locks (default: $LUMEO_STATE, then the configured one, then"
-          + " the pool directory or /var/lib/lumeo).";
+      "Directory for plans and locks (default: $LUMEO_STATE, then the configured state"
+          + " directory, then the pool directory or /var/lib/lumeo).";
 
   @Mixin private PoolFileOptions fileOptions = new PoolFileOptions();
 

@@ -23,7 +23,8 @@ public final class AccountApiModels {
       var ways = Stream.of(user != null && password != null, link != null, provider != null);
       if (ways.filter(isGiven -> isGiven).count() != 1) {
         throw new IllegalArgumentException(
-            "specify exactly one of: user and password, link, or provider");
+            "specify exactly one of these login methods: a user and password, a login"
+                + " link, or an OIDC provider");
       }
     }
 

@@ -158,8 +158,9 @@ record AccountEndpoints(
               ProblemCode.UNAUTHORIZED,
               request.link() == null
                   ? "user '%s' does not exist, or the password is wrong".formatted(request.user())
-                  : "the link was already used or is older than ten minutes; until a"
-                      + " user has a password, the server prints a new link at startup");
+                  : "the link was already used or is older than ten minutes; the server"
+                      + " prints a new login link at each startup as long as no user has a"
+                      + " password");
       case LoginResult.AccessDenied(var reason) ->
           throw new HttpProblemException(ProblemCode.UNAUTHORIZED, reason);
       case LoginResult.RateLimited(var pause) ->

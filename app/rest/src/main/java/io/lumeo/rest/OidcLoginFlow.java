@@ -139,7 +139,10 @@ final class OidcLoginFlow {
     try {
       return provider.logoutUrl(token, origin(call).resolve("/"));
     } catch (OidcException | StorageException e) {
-      LOG.log(Level.WARNING, "A user was logged out locally but not at provider " + name, e);
+      LOG.log(
+          Level.WARNING,
+          "A user was logged out of Lumeo, but could not be logged out of OIDC provider " + name,
+          e);
       return Optional.empty();
     }
   }

@@ -110,9 +110,10 @@ record PoolMetricsExporter(PoolHandle volumes, String version) {
     write(
         out,
         own.gauge("data_size_bytes", "Size of the data device.", ThinPoolView::dataSizeBytes),
-        own.gauge("data_used_bytes", "Data in use.", ThinPoolView::dataUsedBytes),
+        own.gauge("data_used_bytes", "Pool data space in use.", ThinPoolView::dataUsedBytes),
         own.gauge("metadata_size_bytes", "Size of the metadata.", ThinPoolView::metadataSizeBytes),
-        own.gauge("metadata_used_bytes", "Metadata in use.", ThinPoolView::metadataUsedBytes),
+        own.gauge(
+            "metadata_used_bytes", "Pool metadata space in use.", ThinPoolView::metadataUsedBytes),
         own.gauge(
             "low_water_bytes",
             "Free space threshold that triggers a request to extend the pool.",

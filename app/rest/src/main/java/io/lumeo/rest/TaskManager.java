@@ -294,7 +294,7 @@ public final class TaskManager implements AutoCloseable {
       var slow = stillRunning(unfinished, GRACE);
       slow.forEach(RunningTask::interrupt);
       for (var task : stillRunning(slow, INTERRUPT_GRACE)) {
-        LOG.log(Level.WARNING, "{0} did not stop", task.view.title());
+        LOG.log(Level.WARNING, "task ''{0}'' did not stop", task.view.title());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

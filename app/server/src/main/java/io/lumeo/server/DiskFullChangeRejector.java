@@ -43,7 +43,7 @@ record DiskFullChangeRejector(String reason) implements RequestAuditor {
   public void record(RequestAuditEvent event) {
     LOG.log(
         System.Logger.Level.INFO,
-        "{0} of {1} was refused: {2}",
+        "operation {0} on {1} was refused: {2}",
         event.verb(),
         event.object(),
         reason);

@@ -170,7 +170,7 @@ public final class LumeoServer implements AutoCloseable {
       if (!DiskFullChangeRejector.isCauseOf(e)) {
         throw e;
       }
-      warnings.add("the owner cannot use the API: no space for a token in " + directory);
+      warnings.add("the owner cannot use the API: no space for a token file in " + directory);
       return OwnerToken.ephemeral(directory);
     }
   }
@@ -184,7 +184,7 @@ public final class LumeoServer implements AutoCloseable {
         throw e;
       }
       warnings.add(
-          "commands will not find this server: no space for server.json in %s"
+          "CLI commands will not find this server: no space for server.json in %s"
               .formatted(directory));
     }
   }
@@ -220,7 +220,7 @@ public final class LumeoServer implements AutoCloseable {
     } catch (IOException e) {
       LOG.log(
           Level.WARNING,
-          "cannot write the server marker next to the pool files: {0}",
+          "cannot write the marker file that identifies this server next to the pool files: {0}",
           e.toString());
     }
   }

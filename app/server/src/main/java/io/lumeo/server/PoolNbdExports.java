@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Exports a pool's volumes over NBD, by their [io.lumeo.storage.naming.NbdExportNameResolver]. New volumes are exported
-/// immediately. Thread-safe.
+/// Exports a pool's volumes over NBD, by their [io.lumeo.storage.naming.NbdExportNameResolver]. New
+/// volumes are exported immediately. Thread-safe.
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
@@ -112,7 +112,8 @@ public final class PoolNbdExports implements NbdExportProvider {
     var names = volumes.list().stream().filter(PoolNbdExports::isListed).toList();
     if (names.size() != 1) {
       throw new StorageException.NotFound(
-          "there are %d volumes and no default; specify a volume name".formatted(names.size()));
+          "there are %d volumes and no default export; specify a volume name"
+              .formatted(names.size()));
     }
     return names.getFirst().name();
   }

@@ -65,7 +65,7 @@ final class ServeCommand implements Callable<Integer> {
           .initialLoginLink()
           .ifPresent(link ->
               print(
-                  "log in once, within ten minutes: %s%s"
+                  "one-time login link, valid for ten minutes: %s%s"
                       .formatted(address(server, read.server()), link)));
       server.nbdSocket().ifPresent(socket -> print("volumes over NBD: " + socket));
       server.nbdAddress().ifPresent(address -> print("volumes over NBD: " + text(address)));

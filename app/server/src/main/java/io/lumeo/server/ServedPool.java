@@ -154,14 +154,14 @@ public final class ServedPool implements Closeable {
       case PoolEvent.ModeChanged(var from, var to, var reason) ->
           LOG.log(
               Level.WARNING,
-              "the pool went from {0} to {1}: {2}",
+              "the pool mode changed from {0} to {1}: {2}",
               JsonRecordMapper.enumName(from),
               JsonRecordMapper.enumName(to),
               reason);
       case PoolEvent.DataExtended(long from, long to) ->
-          LOG.log(Level.INFO, "data grew from {0} to {1} blocks", from, to);
+          LOG.log(Level.INFO, "pool data grew from {0} to {1} blocks", from, to);
       case PoolEvent.MetadataExtended(long from, long to) ->
-          LOG.log(Level.INFO, "metadata grew from {0} to {1} blocks", from, to);
+          LOG.log(Level.INFO, "pool metadata grew from {0} to {1} blocks", from, to);
       case PoolEvent.ExtensionFailed(var reason) ->
           LOG.log(Level.ERROR, "the pool could not grow: {0}", reason);
     }

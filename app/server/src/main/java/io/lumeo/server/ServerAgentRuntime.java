@@ -107,7 +107,8 @@ public final class ServerAgentRuntime implements Closeable {
       var place = configuration.stateLocation(new SecretReader(environment.environment()));
       var full =
           new StorageException.OutOfSpace(
-              "cannot open the state %s: %s".formatted(place, shortage.orElse("its disk is full")));
+              "cannot open the state database %s: %s"
+                  .formatted(place, shortage.orElse("its disk is full")));
       full.addSuppressed(e);
       throw full;
     }
@@ -298,7 +299,7 @@ public final class ServerAgentRuntime implements Closeable {
     try {
       agent.close();
     } catch (IOException | RuntimeException e) {
-      LOG.log(Level.WARNING, "cannot save the most recent samples", e);
+      LOG.log(Level.WARNING, "cannot save the most recent metric samples", e);
     }
   }
 }

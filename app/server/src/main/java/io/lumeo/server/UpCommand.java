@@ -41,8 +41,8 @@ final class UpCommand implements Callable<Integer> {
       names = "--nbd",
       paramLabel = "WHERE",
       description = {
-        "NBD listeners: none, unix (default; an owner-only socket), or an additional TCP"
-            + " address such as "
+        "Where to serve NBD: 'none', 'unix' (default; a socket that only its owner can"
+            + " use), or that socket plus a TCP address such as "
             + ServerOptions.NBD_ADDRESS
             + ".",
         "NBD on TCP has no authentication: every local user can read and write the volumes."

@@ -72,8 +72,8 @@ public interface BlockDevice extends Closeable {
   void discard(long offset, long lengthBytes) throws IOException;
 
   /// Zeroes the range. With [WriteZeroesMode#MAY_PUNCH] its space may be freed; with
-  /// [WriteZeroesMode#KEEP_ALLOCATED] it is allocated afterwards, so that a later write there cannot run
-  /// out of space.
+  /// [WriteZeroesMode#KEEP_ALLOCATED] it is allocated afterwards, so that a later write there
+  /// cannot run out of space.
   ///
   /// @throws IOException if the device is read-only or full, the range is outside it, or I/O fails
   void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException;

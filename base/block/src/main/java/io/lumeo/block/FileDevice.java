@@ -236,7 +236,7 @@ public final class FileDevice implements BlockDevice {
 
   private IOException unexpectedEof(long offset) {
     return new IOException(
-        "%s was truncated: it ends at %d, but had %d bytes when it was opened"
+        "%s was truncated: it ends at byte %d, but had %d bytes when it was opened"
             .formatted(path(), offset, sizeBytes));
   }
 
@@ -359,7 +359,7 @@ public final class FileDevice implements BlockDevice {
     var lost = flushFailure;
     if (lost != null) {
       throw new StorageException.Failed(
-          "%s lost writes in an earlier failed flush; check the disk and reopen it"
+          "%s lost writes in an earlier failed flush; check the disk, then reopen the device"
               .formatted(path()),
           lost);
     }
@@ -396,7 +396,8 @@ public final class FileDevice implements BlockDevice {
     }
     writeZeroBytes(offset, start - offset);
     boolean zeroed =
-        (mode == WriteZeroesMode.MAY_PUNCH && punch(start, end - start)) || zeroRange(start, end - start);
+        (mode == WriteZeroesMode.MAY_PUNCH && punch(start, end - start))
+            || zeroRange(start, end - start);
     if (!zeroed) {
       writeZeroBytes(start, end - start);
     }

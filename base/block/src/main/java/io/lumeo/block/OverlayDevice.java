@@ -140,7 +140,8 @@ public final class OverlayDevice implements BlockDevice {
     long scratchOffset = pages.mappingCount() * PAGE_BYTES;
     if (scratchOffset + PAGE_BYTES > scratch.sizeBytes()) {
       throw new StorageException.OutOfSpace(
-          "the overlay is full: it holds at most %d bytes".formatted(scratchOffset));
+          "the overlay is full: it holds at most %d bytes of temporary writes"
+              .formatted(scratchOffset));
     }
     return scratchOffset;
   }
@@ -184,7 +185,7 @@ public final class OverlayDevice implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the overlay is closed");
+      throw new StorageException.Failed("the overlay device is closed");
     }
     checkRange(offset, lengthBytes);
   }

@@ -552,7 +552,7 @@ public final class TrustedDirectory implements Closeable {
   /// thread, as cleanup requires.
   private <T> T call(String name, FileFunction<T> call) throws IOException {
     if (name.contains("/")) {
-      throw new IllegalArgumentException("'%s' is a path, not a name".formatted(name));
+      throw new IllegalArgumentException("'%s' is a path, not a name of a file".formatted(name));
     }
     boolean interrupted = Thread.interrupted();
     try {

@@ -67,7 +67,8 @@ abstract class BlockDeviceContract {
             System.arraycopy(bytes, 0, model, offset, length);
           }
           case 3 -> {
-            var mode = random.nextBoolean() ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
+            var mode =
+                random.nextBoolean() ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
             device.writeZeroes(offset, length, mode);
             Arrays.fill(model, offset, offset + length, (byte) 0);
           }

@@ -77,7 +77,8 @@ public record HostCommand(
     }
     if (timeout.isNegative() || timeout.isZero() || outputLimitBytes < 0) {
       throw new IllegalArgumentException(
-          "invalid timeout %s or output limit %d".formatted(timeout, outputLimitBytes));
+          "the command's timeout (%s) or output limit (%d) is invalid"
+              .formatted(timeout, outputLimitBytes));
     }
   }
 

@@ -37,7 +37,8 @@ final class OpenFileHandle {
     }
     if (processes.isKilled(thread)) {
       var error =
-          new FuseException(Errno.EIO, "the writer was killed; uncommitted data was discarded");
+          new FuseException(
+              Errno.EIO, "the process writing the file was killed; uncommitted data was discarded");
       if (node.abandon(this, error)) {
         throw error;
       }

@@ -100,8 +100,8 @@ final class PendingFileWrite {
     if (offset - end > MAX_HOLE_BYTES) {
       throw new FuseException(
           Errno.EFBIG,
-          "holes larger than 1 GiB are not supported; write the zeros, for example"
-              + " with 'cp --sparse=never'");
+          "sparse file holes larger than 1 GiB are not supported; write the zeros"
+              + " explicitly, for example with 'cp --sparse=never'");
     }
   }
 

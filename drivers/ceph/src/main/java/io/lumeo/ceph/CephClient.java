@@ -140,7 +140,7 @@ record CephClient(CommandRunner commands, CephSettings settings) {
     }
     if (result.truncated()) {
       throw new CommandFailed(
-          "%s on %s wrote more than %d bytes"
+          "command %s on %s wrote more than %d bytes of output"
               .formatted(command.program(), commands.host(), command.outputLimitBytes()));
     }
     return result.stdout();

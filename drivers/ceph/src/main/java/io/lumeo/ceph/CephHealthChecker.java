@@ -126,7 +126,8 @@ record CephHealthChecker(
               ProblemCode.TOOL_WARNING,
               check,
               look("pg", "dump_stuck", "degraded"),
-              Remedy.manual("Ceph rebuilds the replicas once every OSD is up or out."));
+              Remedy.manual(
+                  "Ceph rebuilds the replicas once every OSD is either running or marked 'out'."));
       case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" ->
           add(
               ProblemCode.REPLICAS_MISSING,
@@ -256,7 +257,7 @@ record CephHealthChecker(
       problems.add(
           ProblemCode.TOO_FEW_REPLICAS,
           pool,
-          "%s keeps %d replicas and accepts writes with %d"
+          "pool %s keeps %d replicas and accepts writes with %d available"
               .formatted(own.name(), own.replicas(), own.minReplicas()),
           advice);
     }

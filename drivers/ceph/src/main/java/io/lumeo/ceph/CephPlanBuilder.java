@@ -167,7 +167,9 @@ final class CephPlanBuilder extends PlanBuilder<CephPlanStep, CephPlanBuilder> {
       label(item, RbdVolumeLabel.forHiddenImage(uuid));
       new RbdResizePlanner(this, probe).shrink(item, 0);
       renameInCeph(item, "lumeo-deleted-" + id().shortId());
-      note("its snapshots are kept, under an empty image that only rbd shows");
+      note(
+          "the volume's snapshots are kept in an empty image that is visible only with the"
+              + " rbd tool");
     }
     return expect("'%s' is removed", item.name()).note("this cannot be undone");
   }

@@ -285,7 +285,8 @@ final class CephStateReader {
             });
     if (ids.size() < images.size()) {
       warnings.add(
-          "%d images of %s are assumed to have no data pool until a later scan"
+          ("%d images of %s have not been inspected yet; until a later scan, they are"
+                  + " assumed to have no data pool")
               .formatted(images.size() - ids.size(), namespace.spec()));
     }
     return images.stream()

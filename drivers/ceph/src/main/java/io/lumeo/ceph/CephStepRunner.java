@@ -98,7 +98,7 @@ final class CephStepRunner implements PlanStepRunner<CephPlanStep> {
       }
     }
     throw new TimedOut(
-        "Ceph is responding too slowly to change '%s' under a lock; try again"
+        "Ceph is responding too slowly to change '%s' before the lock expires; try again"
             .formatted(step.path()));
   }
 

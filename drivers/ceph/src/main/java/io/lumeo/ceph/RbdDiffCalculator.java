@@ -116,7 +116,7 @@ record RbdDiffCalculator(CephClient client) {
     RbdVolume before = null;
     for (var item : line) {
       if (progress.isCancelled()) {
-        throw new Cancelled("counting was stopped; nothing is changed");
+        throw new Cancelled("the space calculation was stopped; nothing is changed");
       }
       var delta = diff(range(item, before), item.sizeBytes(), "--whole-object");
       var changed = new ArrayList<>(delta.written());

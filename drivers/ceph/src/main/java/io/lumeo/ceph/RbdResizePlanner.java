@@ -47,8 +47,8 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     var growCommand = growCommand(volume);
     if (growCommand.isEmpty()) {
       throw new Unsupported(
-          ("no ext4, XFS or Btrfs of '%s' is mounted on %s; extend only the volume, then"
-                  + " grow the file system where it is mounted")
+          ("no ext4, XFS or Btrfs file system of '%s' is mounted on %s; extend only the"
+                  + " volume, then grow the file system where it is mounted")
               .formatted(volume.name(), builder.client().commands().host()));
     }
     var line =
@@ -91,7 +91,7 @@ record RbdResizePlanner(CephPlanBuilder builder, RbdImageUsageProbe probe) {
     probe.checkNotInUse(volume);
     shrink(volume, change.sizeBytes());
     builder.expect(
-        "'%s' has %s instead of %s",
+        "'%s' will have a size of %s instead of %s",
         volume.name(),
         HumanFormat.bytes(change.sizeBytes()),
         HumanFormat.bytes(volume.sizeBytes()));

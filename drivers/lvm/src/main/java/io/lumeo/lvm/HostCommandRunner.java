@@ -66,7 +66,7 @@ public record HostCommandRunner(CommandRunner commands) {
     }
     if (result.truncated()) {
       throw new StorageSystemException.CommandFailed(
-          "%s on %s wrote more than %d bytes"
+          "command %s on %s wrote more than %d bytes of output"
               .formatted(command.program(), commands.host(), command.outputLimitBytes()));
     }
     return result.stdout();

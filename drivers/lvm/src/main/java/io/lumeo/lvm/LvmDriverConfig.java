@@ -23,12 +23,13 @@ public record LvmDriverConfig(
   public LvmDriverConfig {
     if (reservePercent < 0 || reservePercent > 50 || backupsKept < 1 || backupDays < 0) {
       throw new IllegalArgumentException(
-          "invalid settings: reserve %d %%, %d backups, %d days"
+          ("invalid LVM driver settings: one of reserved space (%d %%), backups to keep"
+                  + " (%d) or days to keep them (%d) is out of range")
               .formatted(reservePercent, backupsKept, backupDays));
     }
     if (!backupDirectory.isAbsolute() || !runtimeDirectory.isAbsolute()) {
       throw new IllegalArgumentException(
-          "%s and %s must be absolute".formatted(backupDirectory, runtimeDirectory));
+          "the paths %s and %s must be absolute".formatted(backupDirectory, runtimeDirectory));
     }
   }
 

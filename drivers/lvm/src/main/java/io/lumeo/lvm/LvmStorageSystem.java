@@ -553,7 +553,8 @@ public final class LvmStorageSystem implements StorageSystem {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new StalePlan(
-          "volume group %s is at sequence %d, but the plan was created at %d; plan again"
+          ("volume group %s has changed: its metadata is at sequence %d, but the plan was"
+                  + " created at sequence %d; plan again")
               .formatted(group.name(), group.sequence(), plan.sequence()));
     }
     var draft = draft(plan.change(), new PlanId(plan.id()), state);

@@ -55,8 +55,8 @@ final class PoolChangeValidator {
   static void requireSnapshotTicks(PoolSummary pool, int ticks) throws Refused {
     if (pool.status().snapshotTicksLeft() < ticks) {
       throw new Refused(
-          "the pool's snapshot clock is exhausted (lifetime snapshot limit); copy its"
-              + " volumes to a new pool to take more snapshots");
+          "the pool has reached its lifetime snapshot limit (the pool's snapshot clock is"
+              + " exhausted); copy its volumes to a new pool to take more snapshots");
     }
   }
 

@@ -110,7 +110,8 @@ public final class PoolOptionsUpdater {
     if (step == null || step == 0) {
       if (change.autoExtendMaximumBytes() != null) {
         throw new StorageException.InvalidArgument(
-            "an auto-extend maximum requires an auto-extend step");
+            "an auto-extend maximum requires an auto-extend step (the amount by which the"
+                + " pool grows)");
       }
       return null;
     }
@@ -120,7 +121,8 @@ public final class PoolOptionsUpdater {
     }
     if (maximum == null) {
       throw new StorageException.InvalidArgument(
-          "an auto-extend step requires an auto-extend maximum");
+          "an auto-extend step requires an auto-extend maximum (the size up to which the"
+              + " pool may grow)");
     }
     return new AutoExtendConfig(step, maximum);
   }

@@ -68,7 +68,8 @@ final class PoolPlanBuilder extends PlanBuilder<PoolPlanStep, PoolPlanBuilder> {
             "permanently remove '%s'".formatted(name),
             new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))
         .expect(
-            "'%s' is removed, freeing the unshared part of its %s",
+            "'%s' is removed; of the %s that it uses, only space not shared with other"
+                + " volumes is freed",
             name, HumanFormat.bytes(state.mappedBytes(volume)))
         .note("this cannot be undone");
   }

@@ -301,7 +301,9 @@ final class PoolPlanner {
         .step(
             "shrink '%s' to %s".formatted(volume.name(), HumanFormat.bytes(size)),
             new PoolAction.Resize(state.uuid(volume), volume.name(), volume.sizeBytes(), size))
-        .expect("'%s' has %s instead of %s", volume.name(), HumanFormat.bytes(size), from)
+        .expect(
+            "'%s' will have a size of %s instead of %s",
+            volume.name(), HumanFormat.bytes(size), from)
         .note("data beyond the new size is lost; shrink the file system first");
   }
 
@@ -319,7 +321,7 @@ final class PoolPlanner {
             "set the quota of '%s'".formatted(volume.name()),
             new PoolAction.Quota(state.uuid(volume), volume.name(), quota),
             new PoolAction.Quota(state.uuid(volume), volume.name(), volume.quotaBytes()))
-        .expect("'%s' has %s", volume.name(), description);
+        .expect("'%s' will have %s", volume.name(), description);
   }
 
   private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageSystemException {
@@ -368,7 +370,8 @@ final class PoolPlanner {
   private long roundUp(long bytes, long unit) {
     long rounded = Math.ceilDiv(bytes, unit) * unit;
     if (rounded != bytes) {
-      builder.note("%d bytes are rounded up to %d, a multiple of %d", bytes, rounded, unit);
+      builder.note(
+          "the size of %d bytes is rounded up to %d, a multiple of %d", bytes, rounded, unit);
     }
     return rounded;
   }
@@ -390,7 +393,9 @@ final class PoolPlanner {
       PoolChangeValidator.requireFreeSpace(pool);
 
       addSnapshotStep(List.of(snapshot(volume, safety, List.of())))
-          .expect("'%s' preserves the current content of '%s'", safety, volume.name());
+          .expect(
+              "'%s' will keep the content that '%s' had before the rollback",
+              safety, volume.name());
     }
     builder.step(
         builder.describeRollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
@@ -464,7 +469,7 @@ final class PoolPlanner {
         () -> PoolOptionsUpdater.validate(change, pool.status().dataTotalBytes()));
     validate(wanted);
     if (change.readOnly() != null) {
-      builder.note("read-only takes effect the next time the pool is opened");
+      builder.note("the read-only setting takes effect the next time the pool is opened");
     }
     return builder.step("set the pool's options", wanted).expect("the pool has the new options");
   }
@@ -546,8 +551,8 @@ final class PoolPlanner {
     }
     if (rule.thresholdPercent() < 1 || rule.thresholdPercent() > 99 || rule.stepPercent() < 1) {
       throw new Refused(
-          ("invalid threshold %d %% or step %d %%: the threshold must be 1 to 99 and the"
-                  + " step at least 1")
+          ("invalid threshold %d %% or step %d %% for auto-extend: the threshold must be 1"
+                  + " to 99 and the step at least 1")
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
     long block = pool.status().dataBlockBytes();

@@ -190,7 +190,8 @@ public final class PoolStorageSystem implements StorageSystem {
       progress.report(action, bytes.size(), volumes.size());
       if (progress.isCancelled()) {
         throw new StorageSystemException.Cancelled(
-            "the space calculation was stopped before '%s'".formatted(volume.name()));
+            "the space calculation was stopped before it reached volume '%s'"
+                .formatted(volume.name()));
       }
       try {
         bytes.put(
@@ -425,7 +426,8 @@ public final class PoolStorageSystem implements StorageSystem {
     PoolChangeValidator.requirePool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
       throw new StalePlan(
-          "the pool of %s is at sequence %d but the plan was created at %d; plan again"
+          ("the pool of %s has changed: it is at sequence %d but the plan was created at"
+                  + " sequence %d; plan again")
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
     var prepared = prepare(state, plan.change(), new PlanId(plan.id()));

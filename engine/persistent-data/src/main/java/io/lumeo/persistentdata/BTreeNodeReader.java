@@ -45,7 +45,8 @@ public final class BTreeNodeReader {
   ///
   /// @param readAhead the number of consecutive blocks that will be read, starting with this one;
   ///   at least 1
-  /// @throws io.lumeo.block.StorageException.Damaged if the block is out of range or is not such a node
+  /// @throws io.lumeo.block.StorageException.Damaged if the block is out of range or is not such a
+  ///   node
   public BTreeNodeView read(long block, int readAhead) throws IOException {
     int offset = load(block, readAhead);
     MetadataBlockChecksum.verify(node, block, MetadataBlockKind.BTREE_NODE);

@@ -150,7 +150,8 @@ public final class SpaceMapChecker {
             int count = leaf.get(LittleEndian.U32, offset);
             if (key >= blockCount) {
               listener.onProblem(
-                  "the %s space map has a count for block %d, but there are only %d blocks"
+                  ("the %s space map has a reference count for block %d, but there are only"
+                          + " %d blocks")
                       .formatted(name, key, blockCount));
             } else if (count < SpaceMapBitmap.OVERFLOW) {
               listener.onProblem(
@@ -264,7 +265,7 @@ public final class SpaceMapChecker {
     public boolean visit(BTreeNodeView node, int depth) throws IOException {
       if (depth > 0 && node.isUnderfull()) {
         listener.onProblem(
-            "node %d has only %d of %d entries"
+            "B-tree node %d has only %d of %d entries"
                 .formatted(node.block(), node.entryCount(), node.maxEntries()));
       }
       for (int i = 0; i < node.entryCount(); i++) {

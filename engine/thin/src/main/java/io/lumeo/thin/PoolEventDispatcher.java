@@ -54,7 +54,8 @@ final class PoolEventDispatcher {
       try {
         listener.accept(event);
       } catch (RuntimeException e) {
-        LOG.log(System.Logger.Level.ERROR, "a listener failed on " + event, e);
+        LOG.log(
+            System.Logger.Level.ERROR, "a pool event listener failed while handling " + event, e);
       }
     }
   }

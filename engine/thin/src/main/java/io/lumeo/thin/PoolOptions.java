@@ -47,7 +47,8 @@ public record PoolOptions(
   public PoolOptions {
     if (lowWaterBlocks < 0 || metadataCacheBytes < 0 || noSpaceTimeout.isNegative()) {
       throw new IllegalArgumentException(
-          "pool options must not be negative: low water %d, cache %d, timeout %s"
+          ("pool options must not be negative, but the low-water mark is %d, the metadata"
+                  + " cache size is %d and the timeout is %s")
               .formatted(lowWaterBlocks, metadataCacheBytes, noSpaceTimeout));
     }
     long seconds = commitPeriod.toSeconds();

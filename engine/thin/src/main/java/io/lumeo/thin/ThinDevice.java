@@ -300,7 +300,8 @@ public final class ThinDevice implements BlockDevice {
   }
 
   @Override
-  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode zeroMode) throws IOException {
+  public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode zeroMode)
+      throws IOException {
     checkWritable(offset, lengthBytes);
     switch (zeroMode) {
       case MAY_PUNCH -> splitRange(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);

@@ -291,7 +291,9 @@ public final class ModelPool {
       case 1 -> device.writeZeroes(offset, bytes, WriteZeroesMode.MAY_PUNCH);
       default ->
           device.writeZeroes(
-              offset, bytes, strideBytes == PAGE ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH);
+              offset,
+              bytes,
+              strideBytes == PAGE ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH);
     }
   }
 

@@ -278,7 +278,7 @@ public final class ApiRoute {
   public void authorize(CallerIdentity caller, String rawPath) throws IOException {
     if (role != null && !caller.role().includes(role)) {
       throw new StorageException.Denied(
-          "%s has the role %s, but this request needs %s; ask an administrator"
+          "%s has the role %s, but this request needs the role %s; ask an administrator"
               .formatted(
                   caller.name(),
                   JsonRecordMapper.enumName(caller.role()),

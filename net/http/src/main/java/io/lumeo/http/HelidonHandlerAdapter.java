@@ -82,20 +82,20 @@ record HelidonHandlerAdapter(
       if (!keepAlive) {
         // Helidon sends the header, but would still wait for another request.
         exchange.runWithTimeout(((RoutingResponse) serverResponse)::commit);
-        throw new CloseConnectionException("this was the last response");
+        throw new CloseConnectionException("closing the connection after its final response");
       }
     } catch (IOException | UncheckedIOException e) {
       var isServerError =
           e instanceof ProblemDescribingException && ErrorResponse.of(e).status() >= 500;
       LOG.log(
           isServerError ? Level.WARNING : Level.DEBUG,
-          "the response to " + id + " is incomplete",
+          "the response to request " + id + " is incomplete",
           e);
       throw new CloseConnectionException("the response is incomplete", e);
     } catch (CloseConnectionException e) {
       throw e;
     } catch (RuntimeException e) {
-      LOG.log(Level.ERROR, "the response to " + id + " failed", e);
+      LOG.log(Level.ERROR, "the response to request " + id + " failed", e);
       throw new CloseConnectionException("the response failed", e);
     }
   }
@@ -103,7 +103,7 @@ record HelidonHandlerAdapter(
   private HttpServerRequest request(
       String id, ServerRequest received, JsonProgressStream lines, HttpServerExchange exchange) {
     if (!(received.remotePeer().address() instanceof InetSocketAddress peer)) {
-      throw new CloseConnectionException("the connection was closed by a connection limit");
+      throw new CloseConnectionException("the connection was closed to enforce a connection limit");
     }
     var fields = new HashMap<String, String>();
     for (var header : received.headers()) {

@@ -260,7 +260,7 @@ public record HttpClient(
             "connected",
             (request, scope, chain) -> {
               if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedIOException("the deadline has passed");
+                throw new InterruptedIOException("the HTTP request timed out");
               }
               connected.set(true);
               return chain.proceed(request, scope);

@@ -96,7 +96,7 @@ public record RequestContext(
   public String pathParam(String name) {
     var value = path.get(name);
     if (value == null) {
-      throw new IllegalStateException("the route has no {" + name + "}");
+      throw new IllegalStateException("the route has no path parameter {" + name + "}");
     }
     return value;
   }

@@ -55,10 +55,13 @@ public record NbdLimits(
         bytesPerConnection >= payloadBytes,
         "bytesPerConnection must not be below payloadBytes",
         bytesPerConnection);
-    require(bytes >= bytesPerConnection, "bytes must not be below bytesPerConnection", bytes);
-    require(handshake.isPositive(), "handshake must be positive", handshake);
-    require(stall.isPositive(), "stall must be positive", stall);
-    require(!shutdown.isNegative(), "shutdown must not be negative", shutdown);
+    require(
+        bytes >= bytesPerConnection,
+        "the total 'bytes' limit must not be below 'bytesPerConnection'",
+        bytes);
+    require(handshake.isPositive(), "the handshake timeout must be positive", handshake);
+    require(stall.isPositive(), "the stall timeout must be positive", stall);
+    require(!shutdown.isNegative(), "the shutdown timeout must not be negative", shutdown);
   }
 
   /// Returns a copy with different connection limits: per listener and per client address.

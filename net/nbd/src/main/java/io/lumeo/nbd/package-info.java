@@ -7,6 +7,6 @@
 /// - Transmission: requests and replies, in any order. See `NbdRequestProcessor`,
 ///   `NbdRequestReader` and `NbdReplyWriter`.
 ///
-/// [io.lumeo.nbd.server.NbdServer] accepts connections and owns their shared limits, buffers, threads and counters.
-/// [io.lumeo.nbd.client.NbdClient] exposes a remote export as a block device.
+/// [io.lumeo.nbd.server.NbdServer] accepts connections and owns their shared limits, buffers,
+/// threads and counters. [io.lumeo.nbd.client.NbdClient] exposes a remote export as a block device.
 package io.lumeo.nbd;

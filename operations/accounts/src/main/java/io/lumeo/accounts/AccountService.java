@@ -129,7 +129,7 @@ public final class AccountService {
   private static void requireOwnPassword(User user) throws StorageException {
     if (user.provider() != null) {
       throw new StorageException.Unsupported(
-          "%s has no local password and logs in through %s"
+          "user %s has no local password and logs in through %s"
               .formatted(user.name(), user.provider()));
     }
   }
@@ -137,7 +137,8 @@ public final class AccountService {
   private static void requireOwnRole(User user) throws StorageException {
     if (user.provider() != null) {
       throw new StorageException.Unsupported(
-          "the role of %s comes from its groups at %s; change the groups at that provider"
+          ("the role of user %s comes from its groups at identity provider %s; change the"
+                  + " groups at that provider")
               .formatted(user.name(), user.provider()));
     }
   }

@@ -242,7 +242,8 @@ final class AccountStore {
     try {
       database.write(update);
     } catch (JdbiException full) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot record the time of last use", full);
+      LOG.log(
+          System.Logger.Level.DEBUG, "cannot record when a session or token was last used", full);
     }
   }
 

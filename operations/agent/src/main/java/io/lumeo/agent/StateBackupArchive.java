@@ -216,7 +216,8 @@ public final class StateBackupArchive {
     var entry = zip.getEntry(name);
     if (entry == null) {
       throw new IOException(
-          "%s has no %s: it is incomplete or not a state archive".formatted(archive, name));
+          "file %s has no %s entry: it is incomplete or not a state archive"
+              .formatted(archive, name));
     }
     return zip.getInputStream(entry);
   }

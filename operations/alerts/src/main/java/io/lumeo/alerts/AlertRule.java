@@ -65,14 +65,16 @@ public record AlertRule(
 
   private static void requireOrder(String name, Direction direction, List<Step> steps) {
     if (steps.isEmpty()) {
-      throw new IllegalArgumentException("rule %s needs at least one step".formatted(name));
+      throw new IllegalArgumentException(
+          "alert rule %s needs at least one step (a threshold and its severity)".formatted(name));
     }
     for (var i = 1; i < steps.size(); i++) {
       var grows = steps.get(i).threshold() > steps.get(i - 1).threshold();
       if (grows != (direction == Direction.ABOVE)
           || steps.get(i).severity().compareTo(steps.get(i - 1).severity()) < 0) {
         throw new IllegalArgumentException(
-            "the steps of rule %s must be in order of increasing severity".formatted(name));
+            "the thresholds of alert rule %s must be in order of increasing severity"
+                .formatted(name));
       }
     }
   }

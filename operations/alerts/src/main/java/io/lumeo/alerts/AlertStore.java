@@ -267,7 +267,8 @@ public final class AlertStore {
           .map(text -> LabelMatcher.parse((String) text))
           .toList();
     } catch (InvalidJsonException e) {
-      throw new IllegalStateException("the state file contains an unreadable silence", e);
+      throw new IllegalStateException(
+          "the state file contains an alert silence that cannot be parsed", e);
     }
   }
 }

@@ -76,8 +76,8 @@ public final class BuiltInAlertRules {
               .remedies(
                   DOCTOR,
                   manual(
-                      "Back up the metadata before a repair. The backup is small, and a"
-                          + " second repair may lose data that the first repair preserved."));
+                      "Back up the pool metadata before a repair; the backup is small."
+                          + " Repeating a repair may lose more data."));
       case POOL_READ_ONLY -> poolState("ro").remedies(DOCTOR);
       case POOL_OUT_OF_SPACE ->
           poolState("out_of_data")
@@ -89,7 +89,9 @@ public final class BuiltInAlertRules {
               .remedies(
                   inspect("pvs -o+pv_missing,pv_uuid"),
                   manual(
-                      "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the troubleshooting guide."),
+                      "Reconnect the missing device (check cable, multipath and power). If"
+                          + " its LVM label was overwritten, see \"A group's metadata is lost\""
+                          + " in the troubleshooting guide."),
                   DOCTOR,
                   manual(
                       "Do not remove the device from the volume group until you know which"
@@ -98,7 +100,7 @@ public final class BuiltInAlertRules {
           flag(Metric.SNAPSHOT_INVALID, CRITICAL)
               .remedies(
                   inspect("lvs -o+lv_snapshot_invalid,origin {vg}/{lv}"),
-                  manual("Take a new snapshot with a larger store."));
+                  manual("Take a new snapshot with a larger copy-on-write store."));
       case POOL_METADATA_FULL ->
           share(
                   new Ratio(
@@ -143,7 +145,7 @@ public final class BuiltInAlertRules {
               .below(warning(1))
               .hysteresis(0.1)
               .minutes(5, 5)
-              .remedies(manual("Extend the metadata."), DOCTOR);
+              .remedies(manual("Extend the pool's metadata."), DOCTOR);
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)
@@ -169,13 +171,14 @@ public final class BuiltInAlertRules {
               .remedies(
                   RemedyAction.EXPLAIN_GROWTH.of("{host}").readOnly(),
                   manual(
-                      "Add a device to the volume group, raise the maximum, or set 'mode:"
-                          + " managed' so that Lumeo extends the pool within its limits."));
+                      "Add a device to the volume group, raise the maximum size in the"
+                          + " growth rule, or set 'mode: managed' so that Lumeo extends the pool"
+                          + " within the rule's limits."));
       case POOL_FULL_SOON ->
           fullSoon(Metric.THIN_POOL_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
                   RemedyAction.FORECAST.of("{vg}/{pool}", "{host}").readOnly(),
-                  manual("Plan an extension, or delete unneeded data."));
+                  manual("Plan to extend the pool, or delete unneeded data."));
       case POOL_FILLING_FAST ->
           fillingFast(Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
@@ -185,7 +188,7 @@ public final class BuiltInAlertRules {
           fullSoon(Metric.FILESYSTEM_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
                   inspect("df -h {mountpoint}"),
-                  manual("Plan an extension, or delete unneeded data."));
+                  manual("Plan to extend the volume, or delete unneeded data."));
       case FILE_SYSTEM_FILLING_FAST ->
           fillingFast(Metric.FILESYSTEM_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
@@ -235,7 +238,9 @@ public final class BuiltInAlertRules {
           flag(Metric.VERIFICATION_FAILED, CRITICAL)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "snapshot.verify").readOnly(),
-                  manual("Put a hold on the older snapshots, and verify them manually."));
+                  manual(
+                      "Put a hold on the older snapshots to prevent their deletion, and"
+                          + " verify them manually."));
       case VERIFICATION_OLD ->
           new RuleBuilder(new Age(Metric.VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS), SECONDS)
               .above(warning(8 * DAY))

@@ -179,7 +179,7 @@ final class AuditLineCodec {
       var hash = String.valueOf(tree.remove("hash"));
       return record(JsonRecordMapper.fromStoredTree(tree, Fields.class), hash);
     } catch (InvalidJsonException e) {
-      throw new IllegalArgumentException("not a record: " + e.getMessage(), e);
+      throw new IllegalArgumentException("invalid audit record: " + e.getMessage(), e);
     }
   }
 

@@ -146,8 +146,8 @@ public final class AuditLog implements AutoCloseable {
       reserve.release();
     } else {
       throw new IOException(
-          ("cannot record '%s': %s; only delete and extend operations are allowed until"
-                  + " space is freed")
+          ("cannot record '%s' in the audit log: %s; only delete and extend operations are"
+                  + " allowed until space is freed")
               .formatted(verb, shortage.get()));
     }
   }
@@ -393,7 +393,7 @@ public final class AuditLog implements AutoCloseable {
               .formatted(RemedyAction.VERIFY_AUDIT_LOG.of().command()));
     }
     if (kept.isPresent()) {
-      var reason = "an unfinished line was moved to " + kept.get().getFileName();
+      var reason = "an incomplete line of the audit log was moved to " + kept.get().getFileName();
       addRecoveryRecord("audit.repaired", AuditResult.DONE, reason);
     }
     if (adopted > 0) {

@@ -172,7 +172,10 @@ public final class AuditSpaceReserve {
         left -= ballast.write(ByteBuffer.wrap(block, 0, (int) Math.min(left, BLOCK_BYTES)));
       }
     } catch (IOException full) {
-      LOG.log(System.Logger.Level.DEBUG, "cannot grow the reserve any further", full);
+      LOG.log(
+          System.Logger.Level.DEBUG,
+          "cannot grow the reserve of disk space for the audit log any further",
+          full);
     }
   }
 }

@@ -206,7 +206,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (configuration.policy(id).migration().isPresent()) {
       throw new StorageSystemException.Refused(
           "policy '%s' is a migration".formatted(id),
-          RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("cancel it: {command}"));
+          RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("cancel the migration: {command}"));
     }
     return forceRemove(id);
   }

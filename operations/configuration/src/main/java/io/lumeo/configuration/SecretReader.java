@@ -88,6 +88,7 @@ public final class SecretReader {
         text.lines()
             .findFirst()
             .filter(line -> !line.isEmpty())
-            .orElseThrow(() -> new IOException("the first line of %s is empty".formatted(file))));
+            .orElseThrow(() ->
+                new IOException("the first line of secret file %s is empty".formatted(file))));
   }
 }

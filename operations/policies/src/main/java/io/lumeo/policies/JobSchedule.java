@@ -25,7 +25,8 @@ public record JobSchedule(
     PolicyIdValidator.require(id);
     if (jitter.isNegative() || (catchUp != null && catchUp.isNegative())) {
       throw new IllegalArgumentException(
-          "policy %s has a jitter of %s and a catch-up of %s; neither may be negative"
+          ("invalid jitter (%2$s) or catch-up window (%3$s) in the schedule of policy %1$s;"
+                  + " neither may be negative")
               .formatted(id, jitter, catchUp));
     }
   }

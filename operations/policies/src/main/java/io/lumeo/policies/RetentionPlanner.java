@@ -154,7 +154,7 @@ public final class RetentionPlanner {
       } else if (snapshot.is(RetentionCandidate.State.MODIFIED)) {
         keep(snapshot, "it was renamed or made writable");
         warnings.add(
-            "snapshot %s was renamed or made writable and will be released from its policy"
+            "snapshot %s was renamed or made writable, so its policy will stop managing it"
                 .formatted(snapshot.name()));
       } else if (created == null) {
         keep(snapshot, "its creation time is unknown");
@@ -205,7 +205,8 @@ public final class RetentionPlanner {
       for (var i = 0; i < candidates.size(); i++) {
         var snapshot = candidates.get(i).snapshot();
         if (i < policy.last()) {
-          keep(snapshot, "one of the last %d (%d)".formatted(policy.last(), i + 1));
+          keep(
+              snapshot, "one of the last %d snapshots (number %d)".formatted(policy.last(), i + 1));
         } else if (policy.last() > 0) {
           drop(snapshot, "not among the last %d".formatted(policy.last()));
         }

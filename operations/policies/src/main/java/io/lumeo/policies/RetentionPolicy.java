@@ -47,7 +47,8 @@ public record RetentionPolicy(
     var ages = (within == null || within.isPositive()) && clockLimit.isPositive();
     if (!counts || !ages || last < 0 || minimum < 1) {
       throw new IllegalArgumentException(
-          "policy %s cannot keep %s, last %d, within %s and at least %d; give positive numbers"
+          ("invalid retention settings in policy %s (periods=%s, last=%d, within=%s,"
+                  + " minimum=%d); give positive numbers for all counts and durations")
               .formatted(id, buckets, last, within, minimum));
     }
     if (buckets.isEmpty() && last == 0 && within == null) {

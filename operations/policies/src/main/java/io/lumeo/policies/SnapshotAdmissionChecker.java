@@ -24,8 +24,8 @@ public final class SnapshotAdmissionChecker {
 
   private SnapshotAdmissionChecker() {}
 
-  /// Checks whether the pool's health and [limits][io.lumeo.storage.PoolTraits.SnapshotLimits] allow a new thin
-  /// snapshot or volume.
+  /// Checks whether the pool's health and [limits][io.lumeo.storage.PoolTraits.SnapshotLimits]
+  /// allow a new thin snapshot or volume.
   public static AdmissionDecision checkThin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(

@@ -155,7 +155,7 @@ final class ReportLayout {
     page.heading(2, "Capacity planning");
     remark(
         "Recommended size of each pool. At this size, there is a 90 % probability that 20"
-            + " % stays free.");
+            + " % of the pool stays free.");
     var titles = new ArrayList<>(List.of("Host", "Pool", "Size"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));

@@ -24,7 +24,7 @@ public record SizeChange(int sign, long bytes) {
       // Reported below, like a negative size.
     }
     throw new StorageException.InvalidArgument(
-        "invalid size change %s%s: applied to %s, the result is out of range"
+        "invalid size change %s%s for the current size of %s: the result is out of range"
             .formatted(
                 sign < 0 ? "-" : "+",
                 HumanFormat.flooredBytes(bytes),

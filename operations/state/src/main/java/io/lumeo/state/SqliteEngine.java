@@ -52,7 +52,7 @@ final class SqliteEngine implements DatabaseEngine {
     }
     if (!Files.isReadable(file)) {
       throw new StateDatabaseException(
-          "no permission for " + file, new AccessDeniedException(file.toString()));
+          "no permission to read " + file, new AccessDeniedException(file.toString()));
     }
     return new SqliteEngine(file, readOnly, StateDatabaseLock.none());
   }

@@ -14,7 +14,8 @@ public record BenchmarkLimits(long regionBytes, Duration timeLimit, int rounds) 
   public BenchmarkLimits {
     if (regionBytes < MIN_REGION_BYTES || timeLimit.toSeconds() < 1 || rounds < 1) {
       throw new IllegalArgumentException(
-          "region %d, %s, %d rounds".formatted(regionBytes, timeLimit, rounds));
+          "a benchmark limit is too small: region size %d bytes, time limit %s, %d rounds"
+              .formatted(regionBytes, timeLimit, rounds));
     }
   }
 

@@ -76,7 +76,7 @@ record DeltaTransfer(
         if (progress.isCancelled()) {
           throw new Cancelled(
               ("the copy was cancelled after %s of %s; the next attempt resumes from the"
-                      + " last complete batch of up to %s")
+                      + " last complete batch (data is sent in batches of up to %s)")
                   .formatted(
                       HumanFormat.bytes(before + at),
                       HumanFormat.bytes(total),

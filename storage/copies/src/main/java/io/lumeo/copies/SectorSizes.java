@@ -49,8 +49,8 @@ public record SectorSizes(int contentBytes, int targetBytes) {
         : List.of(
             ("the source has %1$d-byte sectors and the target has %2$d-byte sectors, so a"
                     + " file system or partition table may not work on the target; attach the copy"
-                    + " with 'losetup --sector-size %1$d', as Lumeo does to verify a copy or restore"
-                    + " files")
+                    + " with 'losetup --sector-size %1$d' (Lumeo does this automatically when it"
+                    + " verifies a copy or restores files)")
                 .formatted(contentBytes, targetBytes));
   }
 }

@@ -156,8 +156,8 @@ public final class SnapshotCopier {
     }
     if (!snapshot.readOnly()) {
       throw new Refused(
-          ("%s is writable, so its copy could diverge; make it read-only first, or take a"
-                  + " read-only snapshot")
+          ("%s is writable, so it could later differ from its copy; make it read-only"
+                  + " first, or take a read-only snapshot")
               .formatted(sourceInventory.nameOf(snapshot)));
     }
   }
@@ -332,7 +332,8 @@ public final class SnapshotCopier {
           .filter(pair -> !pair.isReadOnly())
           .ifPresent(pair ->
               warnings.add(
-                  "%s or its copy %s was made writable and is not used as the base"
+                  ("%s or its copy %s was made writable and is not used as the base for an"
+                          + " incremental copy")
                       .formatted(pair.snapshot().name(), pair.copy().name())));
       removeUnresumable(request, proposal, sourceInventory, targetInventory);
       var targetSpace = targetSpace(targetInventory, request.pool());
@@ -413,7 +414,8 @@ public final class SnapshotCopier {
         throws StorageSystemException {
       applier.applyOrThrow(systemOfCopy, pair.markDiverged(true));
       warnings.add(
-          "%s or its copy %s was modified, so that copy is marked as diverged and was not used"
+          ("%s or its copy %s was modified, so that copy is marked as diverged and was not"
+                  + " used as the base for an incremental copy")
               .formatted(pair.snapshot().name(), pair.copy().name()));
     }
 

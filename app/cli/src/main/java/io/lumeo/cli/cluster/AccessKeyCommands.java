@@ -55,9 +55,9 @@ public final class AccessKeyCommands {
               paramLabel = "ROLE",
               defaultValue = "operator",
               description =
-                  "viewer can read. operator (default) can also write, delete objects and"
-                      + " create buckets. administrator can also delete buckets and versions,"
-                      + " and enable versioning.")
+                  "Role of the key: 'viewer' can read; 'operator' (default) can also"
+                      + " write, delete objects and create buckets; 'administrator' can also"
+                      + " delete buckets and versions, and enable versioning.")
           UserRole role,
       @Option(
               names = "--for",
@@ -91,7 +91,7 @@ public final class AccessKeyCommands {
   @Command(
       name = "confirm",
       description = {
-        "Reactivate a key that was suspended by a metadata restore.",
+        "Reactivate a key that was suspended by a restore of the cluster's metadata.",
         "First check that the key was not revoked after the backup was taken."
       })
   void confirm(

@@ -96,7 +96,7 @@ public final class ClusterCommands {
   @Command(
       name = "salvage",
       description = {
-        "Return a volume to service without its lost extents.",
+        "Bring a volume back online although some of its extents are lost.",
         "The datanodes that held the lost extents must be stopped, not just unreachable."
             + " I/O to a lost extent fails until a replica returns; the rest of the volume is"
             + " usable."
@@ -223,7 +223,8 @@ public final class ClusterCommands {
       name = "scrub",
       description = {
         "Verify all checksums now, instead of waiting for the nightly scrub.",
-        "Damaged blocks are repaired from other replicas. The exit code is 14 if any were found."
+        "Damaged blocks are repaired from other replicas. The exit code is 14 if any"
+            + " damage was found."
       })
   int scrub(
       @Mixin WaitOptions options,
@@ -262,7 +263,7 @@ public final class ClusterCommands {
       session
           .console()
           .warn(
-              "the changed settings of %s take effect when %s restarts"
+              "the changed settings of %s take effect when datanode %s restarts"
                   .formatted(String.join(", ", disks.changed()), node));
     }
     var changes = new ArrayList<String>();
@@ -280,7 +281,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "add-master",
-      description = "Add a running master to the Raft group (automatic with a join token).")
+      description = "Add a running master to the Raft group; not needed if it joined with a token.")
   void addMaster(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "NODE", description = "Node name.") String node,
@@ -317,8 +318,8 @@ public final class ClusterCommands {
       name = "revoke",
       description = {
         "Revoke the certificate of an administrator or a node.",
-        "Revoking an administrator also invalidates all unused join tokens. The same name"
-            + " can rejoin with a new token."
+        "Revoking an administrator also invalidates all unused join tokens. A revoked node"
+            + " or administrator can rejoin with a new token."
       })
   void revoke(
       @Mixin ClusterOptions options,
@@ -350,7 +351,8 @@ public final class ClusterCommands {
       @Parameters(
               paramLabel = "TARGET",
               description =
-                  "A directory, or s3://BUCKET/PREFIX with the key in the AWS_* variables.")
+                  "Destination: a directory, or s3://BUCKET/PREFIX (accessed with the key"
+                      + " in the AWS_* environment variables).")
           String where,
       @Option(names = "--data", description = "Include volume and file data.") boolean data,
       @Option(
@@ -380,7 +382,9 @@ public final class ClusterCommands {
               names = "--without",
               paramLabel = "NODE",
               split = ",",
-              description = "Continue without these datanodes or their missing disks.")
+              description =
+                  "Stop waiting for these datanodes or their missing disks, and continue"
+                      + " the restore.")
           @Nullable List<String> without,
       @Option(
               names = {"-y", "--yes"},
@@ -401,7 +405,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "adopt",
-      description = "Create a volume from extents that a metadata restore left without one.")
+      description = "Create a volume from the orphan extents that a metadata restore found.")
   void adopt(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
@@ -411,7 +415,8 @@ public final class ClusterCommands {
       @Option(
               names = "--over",
               paramLabel = "SNAPSHOT",
-              description = "Snapshot that supplies the unwritten ranges (default: zeroes).")
+              description =
+                  "Snapshot to read from where the orphan extents have no data (default: zeroes).")
           @Nullable StorageAddress over)
       throws StorageSystemException, IOException {
     var named = over == null || over.system().isEmpty() ? volume : over;
@@ -430,7 +435,7 @@ public final class ClusterCommands {
   @Command(
       name = "recover-files",
       description = {
-        "Recover files that were uploaded or moved after the restored backup.",
+        "Recover files that were uploaded or moved after the restored backup was taken.",
         "Files that were deleted later may also reappear. The command is safe to repeat.",
         "Empty files and server-side copies cannot be recovered."
       })

@@ -79,7 +79,7 @@ public final class ClusterFileCommands {
           boolean resumable,
       @Option(
               names = {"-y", "--yes"},
-              description = "Overwrite an unversioned file without confirmation.")
+              description = "Do not ask before overwriting a file whose old versions are not kept.")
           boolean yes)
       throws StorageSystemException, IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
@@ -158,7 +158,7 @@ public final class ClusterFileCommands {
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
-              description = "Overwrite an unversioned file without confirmation.")
+              description = "Do not ask before overwriting a file whose old versions are not kept.")
           boolean yes)
       throws StorageSystemException, IOException {
     print(options, files(options, yes).restore(name, recursive));

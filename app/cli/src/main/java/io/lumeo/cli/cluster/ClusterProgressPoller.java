@@ -57,7 +57,8 @@ record ClusterProgressPoller(WaitOptions options, ResultPrinter printer) {
     if (!copies.isEmpty()) {
       long left = copies.stream().mapToLong(ClusterStatus.CopyProgress::remainingBytes).sum();
       text.append(
-          "; copying %d, %s to go".formatted(copies.size(), HumanFormat.approximateBytes(left)));
+          "; replica copies in progress: %d, %s to go"
+              .formatted(copies.size(), HumanFormat.approximateBytes(left)));
     }
     cluster
         .healing()

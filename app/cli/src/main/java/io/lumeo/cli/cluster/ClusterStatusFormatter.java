@@ -132,7 +132,7 @@ final class ClusterStatusFormatter {
     return "%s of %s allocated"
             .formatted(
                 HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
-        + unlessZero(space.promisedBytes(), ", %s promised")
+        + unlessZero(space.promisedBytes(), ", %s promised to thick volumes")
         + ", %s on disk, %s reserved for repair"
             .formatted(
                 HumanFormat.bytes(space.usedBytes()), HumanFormat.bytes(space.reserveBytes()))

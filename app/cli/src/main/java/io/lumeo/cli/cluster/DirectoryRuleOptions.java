@@ -32,14 +32,14 @@ final class DirectoryRuleOptions extends ClusterOptions {
       names = "--keep-versions",
       paramLabel = "TIME",
       converter = RetentionConverter.class,
-      description = "Retention of replaced versions: 0s, 30d, forever.")
+      description = "How long to keep replaced file versions, such as 0s, 30d or forever.")
   @Nullable Duration keepVersions;
 
   @Option(
       names = "--keep-trash",
       paramLabel = "TIME",
       converter = RetentionConverter.class,
-      description = "Retention of deleted files.")
+      description = "How long to keep deleted files in the trash.")
   @Nullable Duration keepTrash;
 
   @Option(names = "--replicas", paramLabel = "N", description = "Number of replicas: 1 to 3.")
@@ -48,13 +48,13 @@ final class DirectoryRuleOptions extends ClusterOptions {
   @Option(
       names = "--erasure-coding",
       paramLabel = "K+M",
-      description = "Use K data and M parity fragments, such as 6+3, or none.")
+      description = "Erasure coding with K data and M parity fragments, such as 6+3, or none.")
   @Nullable String erasureCoding;
 
   @Option(
       names = "--erasure-coding-after",
       paramLabel = "TIME",
-      description = "Delay before a full segment is erasure-coded (initially 0s).")
+      description = "Delay before a full file data segment is erasure-coded (initially 0s).")
   @Nullable Duration erasureCodingAfter;
 
   @Option(

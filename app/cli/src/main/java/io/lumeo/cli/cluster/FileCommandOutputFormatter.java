@@ -86,7 +86,7 @@ final class FileCommandOutputFormatter {
       if (!verified.rewritten().isEmpty()) {
         printer.line(
             "The data was corrupt despite a valid checksum on its datanode, and was"
-                + " repaired; test the memory of the machines.");
+                + " repaired. Faulty RAM can cause this; test the memory of the machines.");
       }
       for (var left : verified.unrepaired()) {
         printer.line(
@@ -101,7 +101,7 @@ final class FileCommandOutputFormatter {
       if (verified.unrepaired().isEmpty()
           && verified.rewritten().size()
               < verified.flaws().stream().filter(DamagedFileRange::silent).count()) {
-        printer.line("Some bytes are still wrong; upload the file again.");
+        printer.line("Part of the file is still corrupt; upload the file again.");
       }
     }
   }

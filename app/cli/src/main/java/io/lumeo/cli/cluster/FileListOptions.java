@@ -26,13 +26,17 @@ final class FileListOptions extends ClusterOptions {
   @Option(names = "--uploads", description = "List unfinished resumable uploads.")
   boolean uploads;
 
-  @Option(names = "--after", paramLabel = "PATH", description = "Begin after this path.")
+  @Option(
+      names = "--after",
+      paramLabel = "PATH",
+      description = "List only the entries that sort after this path.")
   String after = "";
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Stop after N rows, but finish the current path (default: 100000).")
+      description =
+          "Stop after N rows; the rows of the last path are all listed (default: 100000).")
   int limit = 100_000;
 
   FileListRequest listing() {

@@ -52,8 +52,8 @@ final class RestoreReportFormatter {
     }
     if (report.volumes().stream().anyMatch(volume -> volume.missingExtents() > 0)) {
       printer.line(
-          "volumes with missing extents were deleted or rolled back after the backup, or"
-              + " have lost their datanodes");
+          "some volumes have missing extents: either they were deleted or rolled back"
+              + " after the backup, or their datanodes are lost");
     }
     if (!report.heldSegments().isEmpty()) {
       printer.line(
@@ -73,8 +73,8 @@ final class RestoreReportFormatter {
     }
     for (var node : report.staleDatanodes()) {
       printer.line(
-          ("%s missed the restore and is excluded; restore again, or wipe the datanode with"
-                  + " 'lumeo cluster discard'")
+          ("%s missed the restore and is excluded from the cluster; restore again while it"
+                  + " is running, or wipe the datanode with 'lumeo cluster discard'")
               .formatted(node));
     }
     if (!report.suspendedKeys().isEmpty()) {

@@ -64,7 +64,7 @@ final class LvmMaintenanceCommands {
 
   @Command(
       name = "autoactivate",
-      description = "Activate a volume automatically with its volume group.")
+      description = "Set a volume to be activated whenever its volume group is activated.")
   int autoactivate(
       @Mixin CliChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") StorageAddress name)

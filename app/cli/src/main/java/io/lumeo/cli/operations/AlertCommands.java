@@ -80,7 +80,7 @@ record AlertCommands(CliSession session) {
 
   @Command(
       name = "unsilence",
-      description = {"Remove the silences with the same --on, --object and --rule."})
+      description = {"Remove the silences created with the same --on, --object and --rule values."})
   int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which)
       throws IOException {
     var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);

@@ -54,7 +54,8 @@ record AuditCommands(CliSession session) {
     var end =
         intact.unwitnessed() == 0
             ? ""
-            : "; the last %d are not yet confirmed by the state database or the anchor file"
+            : ("; the last %d records are not yet confirmed by the state database or the"
+                    + " audit anchor file")
                 .formatted(intact.unwitnessed());
     return "all %d records are intact%s".formatted(intact.records(), end)
         + withoutOutcome(intact.withoutOutcome());

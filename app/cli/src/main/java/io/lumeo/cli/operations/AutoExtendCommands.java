@@ -23,7 +23,7 @@ record AutoExtendCommands(CliSession session) {
           Column.text("DECISION", AutoExtendExplanation::decision),
           Column.text("REASON", AutoExtendExplanation::reason));
 
-  @Command(name = "explain", description = "Explain the current decision of each auto-extend rule.")
+  @Command(name = "explain", description = "Show what each auto-extend rule would do now, and why.")
   int explain(@Mixin CliHostOptions options) throws StorageSystemException, IOException {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
@@ -38,7 +38,7 @@ record AutoExtendCommands(CliSession session) {
       name = "run",
       description = {
         "Apply the auto-extend rules now.",
-        "The agent applies the rules after every poll."
+        "The agent applies the rules automatically after every poll of a host."
       })
   int run(@Mixin ManualJobOptions options) throws IOException, InterruptedException {
     return session.print(options, new MaintenanceService(session.context(options)).grow());

@@ -74,7 +74,7 @@ public final class CliCommandRegistry {
             () -> new AutoExtendCommands(session)),
         new SubcommandDefinition(
             "trim",
-            "Run the configured trims to return unused space to pools.",
+            "Run the configured trim jobs, which return unused space to pools.",
             () -> new TrimCommand(session)),
         new SubcommandDefinition(
             "snapshot verify",
@@ -110,10 +110,12 @@ public final class CliCommandRegistry {
             () -> new SnapshotHoldCommand(session, true)),
         new SubcommandDefinition(
             "snapshot prune",
-            "Delete the snapshots that retention no longer keeps.",
+            "Delete the snapshots that have expired under the retention rules.",
             () -> new SnapshotPruneCommand(session)),
         new SubcommandDefinition(
-            "snapshot release", "Release a hold.", () -> new SnapshotHoldCommand(session, false)),
+            "snapshot release",
+            "Release a hold that protects a snapshot from deletion.",
+            () -> new SnapshotHoldCommand(session, false)),
         new SubcommandDefinition(
             "alerts",
             "List and silence alerts, and test notification channels.",

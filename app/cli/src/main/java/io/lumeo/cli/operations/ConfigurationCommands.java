@@ -106,9 +106,15 @@ record ConfigurationCommands(CliSession session) {
       })
   void diff(
       @Mixin CliConfigurationOptions options,
-      @Parameters(arity = "0..1", paramLabel = "FROM", description = "A version.")
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "FROM",
+              description = "Configuration version to compare from.")
           @Nullable Integer from,
-      @Parameters(arity = "0..1", paramLabel = "TO", description = "A later version.")
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "TO",
+              description = "Configuration version to compare to.")
           @Nullable Integer to)
       throws StorageSystemException, IOException {
     print(options, new ConfigurationService(session.context(options)).diff(from, to));
@@ -143,7 +149,8 @@ record ConfigurationCommands(CliSession session) {
         "Reads targets with lv_path, mount_point, threshold_percent, increment_gb and"
             + " interval_seconds. Review the result before you use it."
       })
-  void convert(@Parameters(paramLabel = "FILE", description = "JSON or YAML.") Path file)
+  void convert(
+      @Parameters(paramLabel = "FILE", description = "File to convert, in JSON or YAML.") Path file)
       throws IOException {
     var source = new ConfigSourceFile(String.valueOf(file.getFileName()), Files.readString(file));
     var imported = AutoscalerConfigImporter.convert(source);

@@ -44,7 +44,9 @@ final class DoctorCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "SYSTEM",
-      description = "Configured name, SSH host, 'local', or a pool directory (with a slash).")
+      description =
+          "System to check: a configured name, an SSH host, 'local', or a pool directory"
+              + " (the path must contain a slash).")
   private String system = "";
 
   @Mixin private StorageSystemOptions options = new StorageSystemOptions();

@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
     name = "forecast",
     footer = {
       "",
-      "EARLY, LIKELY and LATE are the dates by which an object is full with 10, 50 and 90"
-          + " percent probability. Forecasts need the agent's usage history; without it, the"
-          + " fullest objects are listed first."
+      "The columns EARLY, LIKELY and LATE show the dates by which an object is full with a"
+          + " probability of 10, 50 and 90 percent, respectively. Forecasts need the agent's"
+          + " usage history; without it, the fullest objects are listed first."
     })
 final class ForecastCommand implements Callable<Integer> {
 
@@ -38,8 +38,8 @@ final class ForecastCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "ADDRESS",
       description =
-          "Pool, volume group or volume to show in detail, or SYSTEM: (default: a summary"
-              + " of all).")
+          "Pool, volume group or volume to show in detail, or 'SYSTEM:' for one system"
+              + " (default: a summary of all).")
   private @Nullable StorageAddress address;
 
   @Option(
@@ -64,8 +64,8 @@ final class ForecastCommand implements Callable<Integer> {
       names = "--months",
       paramLabel = "N",
       description =
-          "Estimate the capacity that each volume group needs in N months (90th"
-              + " percentile, with 20 percent free).")
+          "Estimate the capacity that each volume group needs in N months to stay 20"
+              + " percent free (90th percentile of the forecast).")
   private @Nullable Integer months;
 
   ForecastCommand(CliSession session) {

@@ -51,7 +51,7 @@ record MigrationCommands(CliSession session) {
   @Command(
       name = "start",
       description = {
-        "Start a migration; changes are copied until you finish the migration.",
+        "Start migrating a volume; new writes are copied until you finish the migration.",
         "Without a running agent, this command copies the data itself; run it again to"
             + " copy newer changes."
       })
@@ -63,7 +63,8 @@ record MigrationCommands(CliSession session) {
               index = "1",
               paramLabel = "TARGET",
               description =
-                  "Configured host, directory (a pool is created if needed), or SSH HOST:[POOL].")
+                  "Destination: a configured host, a directory (a pool is created if"
+                      + " needed), or HOST:[POOL] over SSH.")
           String target,
       @Option(
               names = "--as",
@@ -89,7 +90,8 @@ record MigrationCommands(CliSession session) {
                 .formatted(
                     HumanFormat.bytes(status.pendingBytes() == null ? 0 : status.pendingBytes()))
             : ("%s transferred, up to date as of %s; no agent is running, so later"
-                    + " changes are copied by the next start or finish")
+                    + " changes are copied only when you repeat this command or finish the"
+                    + " migration")
                 .formatted(HumanFormat.bytes(started.transferredBytes()), status.copiedUpTo());
     printer.document(
         status,

@@ -201,7 +201,7 @@ record PolicyCommands(CliSession session) {
     var next =
         edited.hasAgent()
             ? "the next at " + policy.next().truncatedTo(ChronoUnit.SECONDS)
-            : "it begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs";
+            : "the schedule begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs";
     return "policy '%s' takes snapshots %s and keeps %s; %s".formatted(id, schedule, keeps, next);
   }
 }

@@ -25,7 +25,9 @@ final class ReportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "REPORT",
-      description = "Configured report, or SYSTEM: for one system (default: a full report).")
+      description =
+          "Name of a configured report, or 'SYSTEM:' to report on one system (default: a"
+              + " full report).")
   private @Nullable String name;
 
   // Not CliConfigurationOptions: a report has its own formats.

@@ -43,7 +43,8 @@ final class RootHelperCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var listening = "listening at %s for %s%n".formatted(socket, String.join(", ", users));
+    var listening =
+        "listening at %s; allowed users: %s%n".formatted(socket, String.join(", ", users));
     new DaemonRunnerService(session.context(new CliConfigurationOptions()))
         .runHelper(socket, users, () -> session.console().print(listening));
     return 0;

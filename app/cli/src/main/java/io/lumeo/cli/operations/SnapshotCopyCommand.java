@@ -22,10 +22,11 @@ import picocli.CommandLine.Parameters;
       "",
       "If ADDRESS is a volume, a snapshot is taken first, and kept.",
       "Only the changes since the last copied snapshot are transferred. That snapshot is"
-          + " held until the next copy, or until 'lumeo snapshot release'. Repeat the command to"
-          + " resume an interrupted copy.",
-      "A bucket receives only the chunks that it lacks, so no snapshot is held. To restore"
-          + " a backup, use s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
+          + " held (protected from deletion) until the next copy, or until 'lumeo snapshot"
+          + " release'. Repeat the command to resume an interrupted copy.",
+      "A backup to S3 uploads only the chunks that the bucket lacks. It needs no earlier"
+          + " snapshot, so no snapshot is held. To restore a backup, use"
+          + " s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
     })
 final class SnapshotCopyCommand extends AbstractSnapshotCommand {
 
@@ -33,8 +34,8 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
       index = "1",
       paramLabel = "TARGET",
       description =
-          "Directory (a pool is created if needed), configured system, s3://BUCKET/PREFIX,"
-              + " or a thin pool over SSH: HOST:[GROUP/POOL].")
+          "Destination: a directory (a pool is created if needed), a configured system,"
+              + " s3://BUCKET/PREFIX, or HOST:[GROUP/POOL] for a thin pool over SSH.")
   private String target = "";
 
   @Option(

@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Restoring files requires root, and never overwrites a file.",
-      "--in-place takes a safety snapshot first. A volume that is in use is rolled back at"
-          + " its next activation."
+      "--in-place first saves the volume's current content in a safety snapshot. A volume"
+          + " that is in use is rolled back at its next activation."
     })
 final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
 

@@ -50,8 +50,8 @@ record StateBackupCommands(CliSession session) {
       @Option(
               names = "--keep-configuration",
               description =
-                  "Keep the current configuration and restore into its database, for"
-                      + " example to move to PostgreSQL.")
+                  "Keep the current configuration, and restore into the database that it"
+                      + " specifies. Use this to move to PostgreSQL, for example.")
           boolean keep,
       @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
       @Parameters(paramLabel = "FILE", description = "The archive.") Path file)

@@ -19,7 +19,7 @@ final class TrimCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "TRIM",
-      description = "Name of a configured trim (default: all).")
+      description = "Name of a trim job in the configuration (default: all).")
   private @Nullable String name;
 
   TrimCommand(CliSession session) {

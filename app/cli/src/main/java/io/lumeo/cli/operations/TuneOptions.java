@@ -61,7 +61,7 @@ final class TuneOptions extends CliHostOptions {
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Use the space without asking.")
+      description = "Do not ask before using the free space or devices for the benchmark.")
   boolean yes;
 
   BenchmarkScratchLocation place() throws StorageException {

@@ -93,8 +93,8 @@ final class PoolRecoveryRunner {
           report.candidates().getFirst().noted()
               ? "using the first root, which the catalog saved when the pool was last"
                   + " closed; --root selects another:"
-              : "using the first root found by a scan, which may belong to an earlier"
-                  + " commit; --root selects another:");
+              : "using the first root found by a scan of the metadata, which may belong"
+                  + " to an earlier commit; --root selects another:");
       printer.table(report.candidates(), CANDIDATES);
     }
     if (report.candidateCount() > report.candidates().size()) {
@@ -104,8 +104,8 @@ final class PoolRecoveryRunner {
     }
     if (OfflinePoolService.isRootUncertain(report)) {
       printer.line(
-          "after a discard the most recent root may have fewer mappings than older roots;"
-              + " check every volume before you write to the pool");
+          "after a discard, the newest metadata root may map fewer blocks than older"
+              + " roots; check every volume before you write to the pool");
     }
     if (!report.losses().isEmpty()) {
       printer.table(report.losses(), LOSSES);

@@ -24,13 +24,15 @@ final class PoolRepairCommand implements Callable<Integer> {
   @Option(
       names = "--root",
       paramLabel = "BLOCK",
-      description = "Root block to rebuild from (default: the best candidate).")
+      description =
+          "Block number of the metadata root to rebuild from (default: the best candidate).")
   private long root;
 
   @Option(
       names = "--block-size",
       paramLabel = "SIZE",
-      description = "Data block size, if the superblock and the catalog are both lost.")
+      description =
+          "Data block size; needed only if the superblock and the catalog file are both lost.")
   private @Nullable ByteSize blockSize;
 
   PoolRepairCommand(CliSession session) {

@@ -80,7 +80,8 @@ final class PlanCommands {
       name = "undo",
       description = {
         "Roll back an interrupted plan.",
-        "An extension cannot be rolled back; use 'lumeo plan finish'."
+        "A plan that has extended a pool or volume cannot be rolled back; use 'lumeo plan"
+            + " finish'."
       })
   int undo(
       @Mixin DestructiveChangeOptions options,

@@ -62,7 +62,7 @@ final class PoolCommands {
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
-              description = "Only this SYSTEM: or pool.")
+              description = "Show only this pool, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
     var pools = new InventoryService(session.context(options)).pools(address);
@@ -93,12 +93,13 @@ final class PoolCommands {
       @Option(
               names = "--data-size",
               paramLabel = "SIZE",
-              description = "New data size, or +SIZE to add. Also --data SIZE.")
+              description = "New data size, or +SIZE to add. Can also be given as --data SIZE.")
           @Nullable SizeChange data,
       @Option(
               names = "--meta-size",
               paramLabel = "SIZE",
-              description = "New metadata size, or +SIZE to add. Also --metadata SIZE.")
+              description =
+                  "New metadata size, or +SIZE to add. Can also be given as --metadata SIZE.")
           @Nullable SizeChange metadata)
       throws StorageSystemException, IOException {
     if (data == null && metadata == null) {
@@ -150,13 +151,17 @@ final class PoolCommands {
       @Option(
               names = "--auto-extend-at",
               paramLabel = "PERCENT",
-              description = "Usage at which the pool is extended: 50 to 99, or 0 for never.")
+              description =
+                  "Usage, in percent, at which the pool is extended automatically: 50 to"
+                      + " 99, or 0 for never.")
           @Nullable Integer threshold,
       @Option(
               names = "--auto-extend-by",
               paramLabel = "PERCENT",
               defaultValue = "20",
-              description = "Extension as a percentage of the current size (default: 20).")
+              description =
+                  "Size of each automatic extension, as a percentage of the pool's size"
+                      + " (default: 20).")
           int step)
       throws StorageSystemException, IOException {
     if (threshold == null && settings.toString().isEmpty()) {

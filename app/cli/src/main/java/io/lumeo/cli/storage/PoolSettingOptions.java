@@ -18,14 +18,15 @@ public final class PoolSettingOptions {
   @Option(
       names = "--low-water",
       paramLabel = "SIZE",
-      description = "Free space below which an event is raised (new pools: none).")
+      description =
+          "Raise a low-space event when free space falls below this size (initially none).")
   private @Nullable ByteSize lowWater;
 
   @Option(
       names = "--discard",
       paramLabel = "MODE",
       converter = DiscardModeConverter.class,
-      description = "Discard mode: passdown, no-passdown or ignore (new pools: passdown).")
+      description = "Discard mode: passdown, no-passdown or ignore (initially passdown).")
   private @Nullable String discard;
 
   @Option(
@@ -33,7 +34,7 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Zero new blocks that are partly written (new pools: true).")
+      description = "Zero-fill new blocks that are only partly written (initially true).")
   private @Nullable Boolean zeroNewBlocks;
 
   @Option(
@@ -41,19 +42,20 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Fail writes instead of queuing them when the pool is full (new pools: false).")
+      description = "Fail writes instead of queuing them when the pool is full (initially false).")
   private @Nullable Boolean errorIfNoSpace;
 
   @Option(
       names = "--no-space-timeout",
       paramLabel = "SECONDS",
-      description = "Time that queued writes wait for space; 0 for no limit (new pools: 60).")
+      description =
+          "Seconds that writes wait for space in a full pool; 0 for no limit (initially 60).")
   private @Nullable Long noSpaceTimeoutSeconds;
 
   @Option(
       names = "--commit-period",
       paramLabel = "SECONDS",
-      description = "Interval between automatic commits, 1 to 300 (new pools: 1).")
+      description = "Seconds between automatic metadata commits, 1 to 300 (initially 1).")
   private @Nullable Long commitPeriodSeconds;
 
   @Option(
@@ -73,7 +75,7 @@ public final class PoolSettingOptions {
       paramLabel = "BOOL",
       arity = "0..1",
       fallbackValue = "true",
-      description = "Never write to the pool (new pools: false).")
+      description = "Never write to the pool (initially false).")
   private @Nullable Boolean readOnly;
 
   /// Whether the pool is asked to be read-only.

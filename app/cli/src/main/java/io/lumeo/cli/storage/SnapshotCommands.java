@@ -49,7 +49,7 @@ final class SnapshotCommands {
         "Create snapshots of one or more volumes.",
         "Several snapshots are taken atomically if the system supports it.",
         "A thick LVM volume gets a classic snapshot, which becomes invalid when its"
-            + " --store is full."
+            + " copy-on-write space (--store) is full."
       })
   int create(
       @Mixin CliChangeOptions options,
@@ -113,15 +113,15 @@ final class SnapshotCommands {
       name = "list",
       description = {
         "List the snapshots of all systems, or of one volume.",
-        "FREES is the space that permanent deletion would free. COUNTED shows when FREES"
-            + " was calculated."
+        "The FREES column shows the space that permanent deletion would free. The COUNTED"
+            + " column shows when that value was calculated."
       })
   void list(
       @Mixin VolumeListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
-              description = "Show only this SYSTEM:, pool or volume.")
+              description = "Show only this pool or volume, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options)
@@ -130,7 +130,7 @@ final class SnapshotCommands {
 
   @Command(
       name = "show",
-      description = "Show the details of a snapshot, including its exclusive space.")
+      description = "Show the details of a snapshot, including the space that only it uses.")
   void show(
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommandRegistry.SNAPSHOT)
@@ -201,7 +201,9 @@ final class SnapshotCommands {
       @Option(
               names = "--to",
               paramLabel = "SNAPSHOT",
-              description = "Snapshot of the volume or, if supported, of a related volume.")
+              description =
+                  "Snapshot to roll back to. Some systems also accept a snapshot of a"
+                      + " related volume.")
           @Nullable StorageAddress to,
       @Option(
               names = "--safety",

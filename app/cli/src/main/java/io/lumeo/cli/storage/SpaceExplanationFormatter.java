@@ -22,7 +22,9 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
                 HumanFormat.bytes(volume.uniqueBytes() + volume.sharedBytes()),
                 HumanFormat.bytes(volume.uniqueBytes()),
                 HumanFormat.bytes(volume.sharedBytes())));
-    printer.line("The first two values are logical; all others include every replica.");
+    printer.line(
+        "The size and the amount of data count each byte once; all other values include"
+            + " every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
           ("%s of the volume could not be reserved, so writes may find no space; free or"
@@ -71,14 +73,15 @@ record SpaceExplanationFormatter(SpaceUsageExplanation volume, ResultPrinter pri
       case SNAPSHOT, THIN_CLONE -> Optional.empty();
       case THICK_CLONE ->
           Optional.of(
-              "A thick clone shares the existing reservation. It reserves each extent at"
-                  + " the first write, from the repair reserve if necessary.");
+              "A thick clone shares the existing reservation of its origin. It reserves"
+                  + " its own space for each extent on the first write, and uses the space set"
+                  + " aside for repairs if necessary.");
       case DELETE ->
           Optional.of(-effect.eventualBytes() - volume.uniqueBytes())
               .filter(bytes -> bytes > 0)
               .map(bytes ->
-                  ("Deleting it frees %s of shared space: those extents remain, but are no"
-                          + " longer fully reserved.")
+                  ("Deleting it frees %s of shared space: the shared extents remain, but"
+                          + " their unwritten space is no longer reserved.")
                       .formatted(HumanFormat.bytes(bytes)));
     };
   }

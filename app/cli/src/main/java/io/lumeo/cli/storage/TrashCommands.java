@@ -35,7 +35,7 @@ final class TrashCommands {
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
-              description = "Only this SYSTEM: or pool.")
+              description = "Show only this pool, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address)
       throws StorageSystemException, IOException {
     new VolumeListPrinter(session, options).printTrash(address, options.exact);
@@ -56,7 +56,8 @@ final class TrashCommands {
           @Nullable StorageAddress address,
       @Option(
               names = "--all",
-              description = "Empty the trash of the default system, or of the given SYSTEM:.")
+              description =
+                  "Empty the trash of the default system, or of the system given as 'SYSTEM:'.")
           boolean all)
       throws StorageSystemException, IOException {
     var path = address == null ? "" : address.path();

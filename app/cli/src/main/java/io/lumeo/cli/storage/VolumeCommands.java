@@ -47,14 +47,19 @@ final class VolumeCommands {
       @Mixin CliChangeOptions options,
       @Parameters(
               paramLabel = "NAME",
-              description = "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
+              description =
+                  "The new volume: [SYSTEM:][POOL/]NAME. POOL is optional if there is only"
+                      + " one pool.")
           StorageAddress address,
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
               description = "Volume size, such as 10G, 512MiB or 4096s.")
           @Nullable ByteSize sizeArgument,
-      @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
+      @Option(
+              names = "--size",
+              paramLabel = "SIZE",
+              description = "Volume size, as an alternative to the SIZE argument.")
           @Nullable ByteSize sizeOption,
       @Mixin TagOptions tags,
       @Mixin DriverOptions driverOptions,
@@ -66,7 +71,8 @@ final class VolumeCommands {
       @Option(
               names = "--external-origin",
               paramLabel = "FILE",
-              description = "Read-only file or device that supplies the unwritten blocks.")
+              description =
+                  "Read-only base image (file or device) from which unwritten blocks are read.")
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
       throws StorageSystemException, IOException {
@@ -117,15 +123,15 @@ final class VolumeCommands {
       name = "list",
       description = {
         "List the volumes and clones of all systems.",
-        "FREES is the space that permanent deletion would free. COUNTED shows when FREES"
-            + " was calculated."
+        "The FREES column shows the space that permanent deletion would free. The COUNTED"
+            + " column shows when that value was calculated."
       })
   void list(
       @Mixin VolumeListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
-              description = "Only this SYSTEM:, pool or volume.")
+              description = "Show only this pool or volume, or this system (written as 'SYSTEM:').")
           @Nullable StorageAddress address,
       @Option(
               names = {"-a", "--all"},
@@ -141,7 +147,7 @@ final class VolumeCommands {
 
   @Command(
       name = "show",
-      description = "Show the details of a volume, including its exclusive space.")
+      description = "Show the details of a volume, including the space that only it uses.")
   void show(
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
@@ -154,7 +160,7 @@ final class VolumeCommands {
       name = "explain",
       description = {
         "Explain the space usage of a cluster volume or snapshot.",
-        "Also shows the effect of a snapshot, a clone, a deletion and a disk failure."
+        "Also shows what would happen after a snapshot, a clone, a deletion or a disk failure."
       })
   void explain(
       @Mixin StorageSystemOptions options,
@@ -253,11 +259,15 @@ final class VolumeCommands {
               paramLabel = "SIZE",
               description = {
                 "New size, or +SIZE to add.",
-                "To subtract, end the command with: -- -1G.",
-                "Without a size, only the file system grows to fill the volume."
+                "To shrink by an amount such as 1G, end the command with '-- -1G'.",
+                "If no size is given, the volume keeps its size and the file system grows"
+                    + " to fill it."
               })
           @Nullable SizeChange sizeArgument,
-      @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
+      @Option(
+              names = "--size",
+              paramLabel = "SIZE",
+              description = "New size, as an alternative to the SIZE argument.")
           @Nullable SizeChange sizeOption,
       @Option(names = "--volume-only", description = "Do not resize the file system.")
           boolean volumeOnly,

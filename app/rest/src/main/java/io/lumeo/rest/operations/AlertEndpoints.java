@@ -162,8 +162,8 @@ public record AlertEndpoints(MonitoringService monitoring, StorageSystemRegistry
     var system = alert.system();
     if (!call.caller().canAccess(List.of("systems", system))) {
       throw new StorageException.Denied(
-          ("token %s lacks the scope systems/%s, which this remedy requires; ask an"
-                  + " administrator for access")
+          ("token %s lacks the scope systems/%s, which is required to apply this fix; ask"
+                  + " an administrator for access")
               .formatted(call.caller().name(), system));
     }
     var begun = systems.now();

@@ -193,7 +193,7 @@ public final class AuditAndReportEndpoints implements EndpointGroup {
     var period = wanted.days() == null ? DEFAULT_PERIOD : Duration.ofDays(wanted.days());
     if (period.isNegative() || period.isZero() || period.toDays() > 731) {
       throw new StorageException.InvalidArgument(
-          "invalid days %d: must be between 1 and 731".formatted(period.toDays()));
+          "invalid 'days' value %d: must be between 1 and 731".formatted(period.toDays()));
     }
     try {
       var created = createReport(Optional.ofNullable(wanted.report()), period);

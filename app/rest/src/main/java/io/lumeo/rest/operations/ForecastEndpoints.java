@@ -244,7 +244,7 @@ record ForecastEndpoints(
     var text = call.query("points").orElse(Integer.toString(DEFAULT_POINTS));
     if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MAX_POINTS) {
       throw new StorageException.InvalidArgument(
-          "invalid points '%s': must be between 1 and %d".formatted(text, MAX_POINTS));
+          "invalid 'points' value '%s': must be between 1 and %d".formatted(text, MAX_POINTS));
     }
     return Integer.parseInt(text);
   }

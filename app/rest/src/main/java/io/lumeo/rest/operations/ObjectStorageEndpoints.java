@@ -96,7 +96,7 @@ record ObjectStorageEndpoints(StorageSystemRegistry systems) implements Endpoint
         ApiRoute.of(
             "DELETE",
             FILES + "/{file}",
-            "deletes a file according to its directory's rule",
+            "deletes a file; its directory's retention rule decides whether it goes to the trash",
             this::deleteFile),
         ApiRoute.of(
                 "GET", KEYS, "lists the S3 access keys", call -> ApiResponse.ok(keys(call).list()))

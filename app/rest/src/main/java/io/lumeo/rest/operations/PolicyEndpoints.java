@@ -171,7 +171,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     var days = wanted.days() == null ? DEFAULT_DAYS : wanted.days();
     if (days < 1 || days > MAX_DAYS) {
       throw new StorageException.InvalidArgument(
-          "invalid days %d: must be between 1 and %d".formatted(days, MAX_DAYS));
+          "invalid 'days' value %d: must be between 1 and %d".formatted(days, MAX_DAYS));
     }
     try {
       var timetable = timetable(wanted);

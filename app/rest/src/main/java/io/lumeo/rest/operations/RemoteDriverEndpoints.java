@@ -46,7 +46,11 @@ final class RemoteDriverEndpoints implements EndpointGroup {
   @Override
   public List<ApiRoute> routes() {
     return Stream.of(
-            ApiRoute.of("GET", INVENTORY, "returns the driver's inventory", this::inventory)
+            ApiRoute.of(
+                    "GET",
+                    INVENTORY,
+                    "returns the pools and volumes that the storage driver reports",
+                    this::inventory)
                 .paged()
                 .produces(HttpBodyType.one(InventoryPage.class)),
             ApiRoute.of(
@@ -63,7 +67,8 @@ final class RemoteDriverEndpoints implements EndpointGroup {
                 .produces(HttpBodyType.one(UnmodifiedExtents.class)),
             ApiRoute.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
                 .produces(HttpBodyType.one(UnfinishedPlans.class)),
-            ApiRoute.of("POST", PLANS, "plans a change", this::plan)
+            ApiRoute.of(
+                    "POST", PLANS, "creates a plan for a change without applying it", this::plan)
                 .readOnly()
                 .consumes(HttpBodyType.one(Change.class))
                 .produces(HttpBodyType.one(Plan.class)),

@@ -68,7 +68,7 @@ record ServedPoolEndpoints(ServedPoolService served) implements EndpointGroup {
               call.pathParam("system"), call.pathParam("pool"), Integer.parseInt(parts)));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
-          "invalid parts '%s': expected a number".formatted(parts));
+          "invalid 'parts' value '%s': expected a number".formatted(parts));
     }
   }
 

@@ -81,7 +81,10 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
             .paged()
             .produces(HttpBodyType.many(TrashView.class)),
         ApiRoute.of(
-                "POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
+                "POST",
+                SYSTEM + "/usage",
+                "computes the space that each volume does not share with any other",
+                this::count)
             .readOnly()
             .withDeadline(ApiRoute.LONG_DEADLINE)
             .consumes(HttpBodyType.one(UsageRequest.class))
@@ -215,7 +218,8 @@ record StorageSystemEndpoints(StorageSystemRegistry systems) implements Endpoint
       return Long.parseLong(after.orElse("0"));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
-          "invalid 'after' value '%s': expected the end offset of the last change"
+          ("invalid 'after' value '%s': expected the end offset of the last range on the"
+                  + " previous page")
               .formatted(after.orElse("")));
     }
   }

@@ -29,11 +29,11 @@ public record VolumeCreateRequest(
   public VolumeCreateRequest {
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(
-          "specify either sizeBytes for an empty volume or origin for a clone");
+          "specify either 'sizeBytes' (for an empty volume) or 'origin' (for a clone)");
     }
     if (origin != null && (pool != null || keyFile != null || externalOrigin != null)) {
       throw new IllegalArgumentException(
-          "a clone inherits pool, keyFile and externalOrigin from its origin; omit them");
+          "omit 'pool', 'keyFile' and 'externalOrigin': a clone inherits them from its origin");
     }
   }
 

@@ -18,17 +18,19 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Use this command if the masters were reverted to older data, or most have lost"
-          + " their directories:",
+      "Use this command if the masters were reverted to older data, or if most masters"
+          + " have lost their data directories:",
       "  1. Stop all masters. Leave the datanodes and their disks as they are.",
       "  2. On a master with an intact directory, run this as the master's user.",
-      "  3. On every master, move the directory raft out of its data_dir, and run",
+      "  3. On every master, move the 'raft' directory out of its data_dir, and run",
       "     'lumeo cluster restore-master TARGET -config FILE'.",
       "  4. Start the masters and all datanodes, and run 'lumeo cluster restore'.",
       "",
       "The restore recovers newer data from the datanodes. If you have a backup that is newer than the master's directory, skip step 2 and restore that backup.",
       "",
-      "If the other masters have lost their certificates too, give --single-master, do steps 3 and 4 with this master only, and then let the others join with empty directories and new tokens."
+      "If the other masters have also lost their certificates, add --single-master and do"
+          + " steps 3 and 4 on this master only. Then join the other masters again, with empty"
+          + " directories and new join tokens."
     })
 public final class ClusterExportMasterCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -49,7 +51,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
 
   @Option(
       names = "--single-master",
-      description = "Make this master the only member after the restore.")
+      description = "Make this master the cluster's only master after the restore.")
   private boolean singleMaster;
 
   public ClusterExportMasterCommand(ProcessEnvironment environment, CliConsole console) {

@@ -35,8 +35,8 @@ public final class ClusterInitCommand implements Callable<Integer> {
       paramLabel = "FILE",
       required = true,
       description =
-          "Configuration of an initial master; repeatable. Each data_dir is prepared"
-              + " locally; move it to that master's machine.")
+          "Configuration file of an initial master; repeatable. The master's data_dir is"
+              + " created on this machine; move it to the master's machine afterwards.")
   private List<Path> files = new ArrayList<>();
 
   public ClusterInitCommand(CliConsole console) {

@@ -50,7 +50,9 @@ public final class ClusterJoinCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var token = JoinToken.parse(Objects.requireNonNullElse(console.in().readLine(), ""));
     var uuid = new ClusterAdminDirectory(directory).join(token, name, masters);
-    console.print("%s manages the cluster %s now\n".formatted(directory, uuid));
+    console.print(
+        "%s now has the credentials of an administrator who manages the cluster %s\n"
+            .formatted(directory, uuid));
     return ExitCode.OK.code();
   }
 }

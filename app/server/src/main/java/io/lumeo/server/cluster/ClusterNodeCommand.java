@@ -77,7 +77,10 @@ public final class ClusterNodeCommand implements Callable<Integer> {
     try {
       Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "the process keeps the name 'java': {0}", e.getMessage());
+      LOG.log(
+          Level.WARNING,
+          "cannot rename the process, so it is still listed as ''java'': {0}",
+          e.getMessage());
     }
   }
 
@@ -85,7 +88,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
     try {
       System.in.transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "the pipe from the supervisor has broken: {0}", e.getMessage());
+      LOG.log(Level.WARNING, "lost the connection to the supervising process: {0}", e.getMessage());
     }
     System.exit(ExitCode.OK.code());
   }

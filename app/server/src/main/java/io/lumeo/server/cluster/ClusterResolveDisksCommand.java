@@ -62,13 +62,15 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
     for (var disk : resolved) {
       console.print(
           disk.keptIn() == null
-              ? "%s is accepted as it is\n".formatted(disk.disk())
-              : "%s is empty now; delete %s when the cluster is fully replicated\n"
+              ? "%s is accepted as it is, and its old data will be served\n".formatted(disk.disk())
+              : ("%s is empty now; delete its old data in %s when the cluster is fully"
+                      + " replicated\n")
                   .formatted(disk.disk(), disk.keptIn()));
     }
     console.print(
         resolved.isEmpty()
-            ? "%s has no rolled-back disk; nothing was changed\n".formatted(node.id())
+            ? "%s has no disk that was reverted to older data; nothing was changed\n"
+                .formatted(node.id())
             : "start %s\n".formatted(node.id()));
     return ExitCode.OK.code();
   }

@@ -29,7 +29,8 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
+          "Data backup to restore. If this is a directory or s3://BUCKET/PREFIX of"
+              + " backups, the latest is used.")
   private String backup = "";
 
   @Option(

@@ -28,8 +28,8 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A metadata or data backup, or a directory or s3://BUCKET/PREFIX whose latest"
-              + " backup is used.")
+          "Metadata or data backup to restore. If this is a directory or"
+              + " s3://BUCKET/PREFIX of backups, the latest is used.")
   private String backup = "";
 
   @Option(
@@ -51,7 +51,8 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
       var saved = place.readMetadata();
       MasterBackupInstaller.run(saved, node);
       console.print(
-          "restored %s to the state of %s; start it when all masters are restored\n"
+          ("restored %s to the state of the backup taken at %s; start it when all masters"
+                  + " are restored\n")
               .formatted(node.id(), saved.description().takenAt()));
     }
     return ExitCode.OK.code();

@@ -61,7 +61,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
         damaged |= !isClean(configuration.id(), datanode);
       } catch (ClusterException e) {
         unchecked = true;
-        console.warn("%s is not checked: %s".formatted(configuration.id(), e.getMessage()));
+        console.warn("%s could not be checked: %s".formatted(configuration.id(), e.getMessage()));
       }
     }
     return (damaged ? ExitCode.DAMAGED : unchecked ? ExitCode.UNREACHABLE : ExitCode.OK).code();

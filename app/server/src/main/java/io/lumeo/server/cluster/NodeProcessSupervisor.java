@@ -77,7 +77,7 @@ final class NodeProcessSupervisor implements Closeable {
       if (!process(node).isAlive()) {
         try (var lines = Files.lines(log(node))) {
           throw new StorageException.Failed(
-              "%s did not start; %s ends with: %s"
+              "%s did not start; its log %s ends with: %s"
                   .formatted(node.id(), log(node), lines.reduce("nothing", (_, last) -> last)));
         }
       }
@@ -141,7 +141,7 @@ final class NodeProcessSupervisor implements Closeable {
       Files.deleteIfExists(node.dataDirectory().resolve("pid"));
       route();
     } catch (IOException e) {
-      console.warn("cannot clean up after %s: %s".formatted(node.id(), e.getMessage()));
+      console.warn("cannot clean up after node %s exited: %s".formatted(node.id(), e.getMessage()));
     }
     restartLater(node);
   }

@@ -38,7 +38,8 @@ public final class RestoreDrillCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A data backup, or a directory or s3://BUCKET/PREFIX whose latest backup is used.")
+          "Data backup to test. If this is a directory or s3://BUCKET/PREFIX of backups,"
+              + " the latest is used.")
   private String backup = "";
 
   @Option(
@@ -51,7 +52,8 @@ public final class RestoreDrillCommand implements Callable<Integer> {
       names = "--scratch",
       paramLabel = "DIR",
       description =
-          "Directory with space for one replica of all data (default: the report's directory).")
+          "Scratch directory, large enough for one copy of all data (default: the report's"
+              + " directory).")
   private @Nullable Path scratch;
 
   public RestoreDrillCommand(ProcessEnvironment environment, CliConsole console) {

@@ -229,7 +229,8 @@ public final class LinuxSyscalls {
     return switch (failure) {
       case RuntimeException unchecked -> unchecked;
       case Error error -> throw error;
-      default -> throw new AssertionError("a downcall threw a checked exception", failure);
+      default ->
+          throw new AssertionError("a native call unexpectedly threw a checked exception", failure);
     };
   }
 }

@@ -51,7 +51,8 @@ public final class RootHelperClient implements CommandRunner {
       return RootHelperProtocol.readResponse(in, command.outputLimitBytes());
     } catch (ClosedByInterruptException e) {
       Thread.interrupted();
-      throw new InterruptedException("interrupted while the helper ran " + command.program());
+      throw new InterruptedException(
+          "interrupted while the root helper was running " + command.program());
     } catch (IOException e) {
       if (connected) {
         throw new HostCommandException.Unreachable(

@@ -117,7 +117,7 @@ final class RootHelperProtocol {
       case NOT_STARTED -> new HostCommandException.NotStarted(message);
       case TIMED_OUT -> new HostCommandException.TimedOut(message);
       case STUCK -> new HostCommandException.Stuck(message);
-      default -> throw new IOException("the helper uses a different protocol version");
+      default -> throw new IOException("the root helper uses a different protocol version");
     };
   }
 
@@ -134,7 +134,9 @@ final class RootHelperProtocol {
 
   private static int checkLength(int length, long limit) throws IOException {
     if (length < 0 || length > limit) {
-      throw new IOException("length %d exceeds the limit of %d".formatted(length, limit));
+      throw new IOException(
+          "a length of %d in a root helper message exceeds the limit of %d"
+              .formatted(length, limit));
     }
     return length;
   }

@@ -130,7 +130,7 @@ public final class RootHelperServer implements AutoCloseable {
       if (!CommandAllowlist.allows(command)
           || !usesOnlyBlockDevices(command)
           || !CryptsetupValidator.of(commands).allows(command)) {
-        LOG.log(Level.WARNING, "refused: {0}", command);
+        LOG.log(Level.WARNING, "refused a command that is not on the allowlist: {0}", command);
         throw new HostCommandException.NotStarted(
             "%s is not allowed by the helper".formatted(command));
       }

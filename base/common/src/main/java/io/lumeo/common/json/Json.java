@@ -29,8 +29,8 @@ import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.util.DefaultIndenter;
 import tools.jackson.core.util.DefaultPrettyPrinter;
 
-/// The JSON parser and writer. It converts text to and from trees of [Map], [java.util.List], [String],
-/// [Long], [Double], [Boolean] and null, with [BigInteger] for unsigned 64-bit values.
+/// The JSON parser and writer. It converts text to and from trees of [Map], [java.util.List],
+/// [String], [Long], [Double], [Boolean] and null, with [BigInteger] for unsigned 64-bit values.
 ///
 /// Only Jackson's streaming API is used; [JsonRecordMapper] does the data binding. Thread-safe.
 public final class Json {

@@ -128,7 +128,8 @@ public final class JsonRecordMapper {
     var type = RecordReflectionCache.of(item.getClass());
     if (!type.components().keySet().containsAll(changes.keySet())) {
       throw new AssertionError(
-          "%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
+          "record %s does not have all of these components: %s"
+              .formatted(item.getClass(), changes.keySet()));
     }
     var arguments = new ArrayList<@Nullable Object>();
     type.components()

@@ -84,7 +84,8 @@ record RecordReflectionCache(
     }
     var typeName = typeName(type);
     if (typeName.isPresent() && components.containsKey(JsonRecordMapper.TYPE)) {
-      throw new IllegalStateException(type + " is a subtype, so no component may be called 'type'");
+      throw new IllegalStateException(
+          type + " must not have a component named 'type': that JSON field identifies the subtype");
     }
     try {
       var constructor = type.getDeclaredConstructor(parameters);

@@ -63,13 +63,14 @@ public record DirectoryRuleRoutes(BlockingClusterClient calls) {
                 this::set)
             .withQuery("prefix", PREFIX)
             .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
-            .withQuery("keep_trash", "Retention of deleted files.")
+            .withQuery("keep_trash", "How long a deleted file is kept in the trash.")
             .withQuery("replicas", "The number of replicas, 1 to 3.")
             .withQuery(
                 "erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
             .withQuery(
                 "erasure_coding_after",
-                "How long a full segment stays replicated before it is erasure-coded.")
+                "How long a full segment of file data stays replicated before it is"
+                    + " erasure-coded.")
             .withQuery("erasure_coding_min_bytes", "Files below this size are not erasure-coded.")
             .withQuery("confirm", CONFIRM),
         SnakeCaseJson.route(

@@ -32,7 +32,7 @@ public record ErasureCodingRoutes(BlockingClusterClient calls) {
         SnakeCaseJson.route(
             "POST",
             "/api/v1/erasure-coding/seal",
-            "Seal partially filled segments so that they can be erasure-coded.",
+            "Close partially filled segments of file data so that they can be erasure-coded.",
             ErasureCodingStatus.class,
             _ -> seal()),
         SnakeCaseJson.route(

@@ -113,7 +113,7 @@ final class RaftDirectoryManifest {
     var listed = directory.resolve(fields.group(2));
     if (Files.notExists(listed)) {
       throw new StorageException.Damaged(
-          "%s is missing but is listed in %s".formatted(listed, file));
+          "file %s is missing but is listed in the checksum file %s".formatted(listed, file));
     }
     if (!fields.group(1).equals(ANY_CONTENT) && !fields.group(1).equals(checksum(listed))) {
       throw new StorageException.Damaged(

@@ -412,7 +412,8 @@ final class RatisReplicatedLog implements ConsensusProvider.Log {
       if (!reply.isSuccess()) {
         throw new ClusterException(
             ClusterException.Code.BUSY,
-            "cannot take a snapshot (%s); try again later".formatted(reply.getException()));
+            "cannot take a snapshot of the Raft state (%s); try again later"
+                .formatted(reply.getException()));
       }
       if (reply.getLogIndex() < 0) {
         throw new ClusterException(

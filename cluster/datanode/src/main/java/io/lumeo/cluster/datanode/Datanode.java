@@ -72,7 +72,9 @@ public final class Datanode implements RpcHandler {
     public Settings {
       masters = List.copyOf(masters);
       if (masters.isEmpty() || maxConcurrentWrites < 1 || readThreads < 1) {
-        throw new IllegalArgumentException("a datanode needs a master, and limits of at least 1");
+        throw new IllegalArgumentException(
+            "invalid datanode settings: a master is required, and every limit needs a"
+                + " value of at least 1");
       }
     }
 
@@ -238,7 +240,7 @@ public final class Datanode implements RpcHandler {
       }
       throw new ClusterException(
           Code.INVALID,
-          "%s is a datanode; send %s to a master or gateway"
+          "the node at %s is a datanode; send %s requests to a master or gateway"
               .formatted(settings.address(), request.getClass().getSimpleName()));
     } catch (ClusterException refusal) {
       return failedFuture(refusal);
@@ -389,7 +391,8 @@ public final class Datanode implements RpcHandler {
     if (!check.node().equals(settings.node())) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "%s is the address of datanode %s".formatted(settings.address(), settings.node()));
+          "the request reached the wrong node: %s is the address of datanode %s"
+              .formatted(settings.address(), settings.node()));
     }
     var stored =
         check.marker() <= markers.marker()
@@ -409,7 +412,7 @@ public final class Datanode implements RpcHandler {
     if (offset < 0 || lengthBytes < 0 || offset > extentBytes - lengthBytes) {
       throw new ClusterException(
           Code.INVALID,
-          "range %d+%d is outside an extent of %d bytes"
+          "the range at offset %d with length %d is outside an extent of %d bytes"
               .formatted(offset, lengthBytes, extentBytes));
     }
   }

@@ -107,7 +107,8 @@ final class DatanodeHeartbeatSender {
               || (since != 0 && since < table.expiredVersion())) {
             throw new ClusterException(
                 Code.STALE,
-                "datanode %s has no record of changes since version %d; list all its replicas"
+                ("datanode %s has no record of replica changes since version %d; request a"
+                        + " list of all its replicas instead")
                     .formatted(settings.node(), since));
           }
           var page =

@@ -66,7 +66,7 @@ final class ErasureFragmentHandler {
   CompletableFuture<VerifyStripeReply> check(VerifyStripe command) throws ClusterException {
     var stripe = validate(command.stripe());
     if (command.first() < 0 || command.first() >= stripe.rows()) {
-      throw invalid("it has no row " + command.first());
+      throw invalid("the stripe has no row " + command.first());
     }
     return check(stripe, command.first(), context.loop().nanos());
   }

@@ -177,8 +177,8 @@ final class LocalReplica {
   ClusterException supersededError(long newerIndex) {
     return new ClusterException(
         Code.STALE,
-        ("this request was superseded by command %d for extent %d; get the current state"
-                + " from the masters")
+        ("this request was superseded by a newer command (number %d) for extent %d; get the"
+                + " current state from the masters")
             .formatted(newerIndex, pid));
   }
 }

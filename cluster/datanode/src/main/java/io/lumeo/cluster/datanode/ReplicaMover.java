@@ -62,7 +62,9 @@ final class ReplicaMover {
     if (origin >= replica.pid) {
       throw new ClusterException(
           Code.INVALID,
-          "extent %d cannot be a child of %d, which is not older".formatted(replica.pid, origin));
+          ("extent %d cannot be a child of extent %d, which is not older; a parent must be"
+                  + " created before its child")
+              .formatted(replica.pid, origin));
     }
     var parent = table.requireComplete(origin, originGeneration);
     var result =

@@ -99,7 +99,7 @@ final class ReplicaReadHandler {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
+      throw new AssertionError("this JDK does not provide SHA-256", e);
     }
   }
 

@@ -286,8 +286,8 @@ final class ResyncRound {
         || (command.mode() == ResyncMode.RECONCILE && !damagedHere)) {
       throw new ClusterException(
           Code.DAMAGED,
-          ("no source can read block %d of extent %d; bring a replica back online or"
-                  + " overwrite the block")
+          ("no source replica can read block %d of extent %d; bring a replica back online"
+                  + " or overwrite the block")
               .formatted(block, replica.pid));
     }
     unverified.set(block);

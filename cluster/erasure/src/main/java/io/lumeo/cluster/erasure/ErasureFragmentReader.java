@@ -140,7 +140,7 @@ final class ErasureFragmentReader {
   private ClusterException tooFewFragmentsError() {
     return new ClusterException(
         damaged.size() > stripe.parity() ? Code.DAMAGED : Code.UNREACHABLE,
-        "only %d of the %s fragments with extent %d can be read, and %d are needed"
+        "only %d of the %s fragments in the stripe of extent %d can be read, and %d are needed"
             .formatted(
                 known.size(),
                 stripe.code(),

@@ -40,7 +40,8 @@ public final class ReedSolomonCodec {
       SortedMap<Integer, MemorySegment> known, SortedMap<Integer, MemorySegment> wanted) {
     if (known.size() != data) {
       throw new IllegalArgumentException(
-          "%s needs %d fragments, not %s".formatted(this, data, known.keySet()));
+          "erasure code %s needs %d fragments, not the given set %s"
+              .formatted(this, data, known.keySet()));
     }
     var lengths =
         Stream.concat(known.values().stream(), wanted.values().stream())
@@ -83,7 +84,8 @@ public final class ReedSolomonCodec {
   /// The generator matrix row of a fragment.
   private int[] row(int fragment) {
     if (fragment < 0 || fragment >= data + parity) {
-      throw new IllegalArgumentException("%s has no fragment %d".formatted(this, fragment));
+      throw new IllegalArgumentException(
+          "erasure code %s has no fragment %d".formatted(this, fragment));
     }
     var row = new int[data];
     if (fragment < data) {

@@ -135,7 +135,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     if (offset < 0 || lengthBytes < 0 || offset > file.sizeBytes() - lengthBytes) {
       throw new ClusterException(
           Code.INVALID,
-          "range %d+%d is outside file %s of %d bytes"
+          "the range at offset %d with length %d is outside file %s of %d bytes"
               .formatted(offset, lengthBytes, file.path(), file.sizeBytes()));
     }
     return new FileDownloadStream(bridge, reader(file), windowBytes(), offset, lengthBytes);

@@ -57,7 +57,7 @@ public final class EtagCalculator {
     try {
       return MessageDigest.getInstance("MD5");
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has MD5", e);
+      throw new AssertionError("this JDK does not provide MD5", e);
     }
   }
 

@@ -134,7 +134,7 @@ public final class FileVersionReader {
           return chunk != null
               ? completedFuture(chunk)
               : ClusterException.failure(
-                  Code.INVALID, "file %d has no byte at %d".formatted(version, position));
+                  Code.INVALID, "file %d has no data at offset %d".formatted(version, position));
         });
   }
 

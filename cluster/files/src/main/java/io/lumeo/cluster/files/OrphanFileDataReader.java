@@ -95,7 +95,7 @@ final class OrphanFileDataReader {
   }
 
   private byte[] read(FileSpan span, List<SpanLocation> locations) throws IOException {
-    var reason = "no datanode has them";
+    var reason = "no datanode has that data";
     for (var place : locations) {
       var bytes = new byte[span.lengthBytes()];
       var relocated = new FileSpan(0, place.offset(), span.lengthBytes(), span.checksums());

@@ -100,8 +100,8 @@ final class OrphanSegmentFinder {
           group.isEmpty() ? List.<FileSegment>of() : candidateLayouts(found, group);
       if (candidateLayouts.isEmpty() && mayBeSegment(found)) {
         problems.add(
-            ("cannot read %s; start its datanodes and, if it is erasure-coded, set a rule"
-                    + " with its scheme")
+            ("cannot read %s; start the datanodes that hold it; if it is erasure-coded,"
+                    + " also set a directory rule with the same erasure coding scheme")
                 .formatted(found.id()));
       }
       for (var segment : candidateLayouts) {

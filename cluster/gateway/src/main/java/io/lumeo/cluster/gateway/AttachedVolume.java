@@ -265,7 +265,7 @@ public final class AttachedVolume {
       if (offset < 0 || lengthBytes < 0 || offset > sizeBytes - lengthBytes) {
         return ClusterException.failure(
             Code.INVALID,
-            "range %d+%d is outside volume %s of %d bytes"
+            "the range at offset %d with length %d is outside volume %s of %d bytes"
                 .formatted(offset, lengthBytes, name, sizeBytes));
       }
       return work.get();

@@ -169,7 +169,12 @@ final class ExtentWriter implements GatewayWriteSession.Listener {
   @Override
   public void onBroken(List<String> failed) {
     if (!failed.isEmpty()) {
-      LOG.log(Level.WARNING, "{0}: extent {1} continues without {2}", lease, pid(), failed);
+      LOG.log(
+          Level.WARNING,
+          "{0}: writes to extent {1} continue without the replicas on {2}",
+          lease,
+          pid(),
+          failed);
     }
     reopen(failed, sessionsWithoutProgress++);
   }

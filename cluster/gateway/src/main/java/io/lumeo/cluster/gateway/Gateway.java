@@ -98,7 +98,8 @@ public final class Gateway implements RpcHandler {
   ///
   /// @param volume a name or uuid
   /// @throws io.lumeo.block.StorageException.NotFound if there is none
-  /// @throws io.lumeo.block.StorageException.Busy if another gateway still serves it after four lease times
+  /// @throws io.lumeo.block.StorageException.Busy if another gateway still serves it after four
+  ///   lease times
   public ReplicatedVolume attach(String volume) throws IOException {
     var attached = attachAsync(volume);
     try {

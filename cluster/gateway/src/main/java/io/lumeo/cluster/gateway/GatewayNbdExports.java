@@ -36,7 +36,8 @@ public final class GatewayNbdExports implements NbdExportProvider {
   @Override
   public NbdExport open(String name) throws IOException {
     if (name.isEmpty()) {
-      throw new StorageException.NotFound("a cluster has no default export; specify a volume");
+      throw new StorageException.NotFound(
+          "a cluster has no default NBD export; specify a volume as the export name");
     }
     if (FileSegment.isHidden(name)) {
       throw new StorageException.NotFound("volume '" + name + "' does not exist");

@@ -30,8 +30,8 @@ public final class MasterMetadataBackup {
   /// @param image the bytes returned by [io.lumeo.cluster.protocol.ClusterAdminRequest.Backup]
   /// @param revoked the revocations known to this master, which may be newer than the backup; null
   ///   if the cluster has a new CA, to which old revocations do not apply
-  /// @throws io.lumeo.cluster.protocol.ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
-  ///   format or geometry
+  /// @throws io.lumeo.cluster.protocol.ClusterException `DAMAGED` if the snapshot is corrupt,
+  ///   `INVALID` if it has a different format or geometry
   public MasterMetadataBackup(
       ExtentGeometry geometry, byte[] image, @Nullable List<EnrolledPeer> revoked)
       throws IOException {

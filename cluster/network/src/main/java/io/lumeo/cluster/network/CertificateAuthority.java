@@ -41,7 +41,8 @@ public final class CertificateAuthority {
     if (directory.has(CredentialsDirectory.CA_CERTIFICATE)) {
       throw new ClusterException(
           ClusterException.Code.ALREADY_EXISTS,
-          "%s already belongs to a cluster; specify an empty directory for a new one"
+          ("directory %s already belongs to a cluster; specify an empty directory for a new"
+                  + " cluster")
               .formatted(dir));
     }
     try {

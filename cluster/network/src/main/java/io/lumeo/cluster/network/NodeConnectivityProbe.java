@@ -71,12 +71,14 @@ public record NodeConnectivityProbe(String cluster, InstantSource clock, Duratio
     var skew = Duration.between(clock.instant(), nodeTime).abs();
     if (!name.equals(node)) {
       return Optional.of(
-          ConnectFailureCause.ADDRESS.appendHint("%s responds at its address".formatted(name)));
+          ConnectFailureCause.ADDRESS.appendHint(
+              "a different node, %s, responds at its address".formatted(name)));
     } else if (!cluster.equals(Json.at(health, "cluster"))) {
       return Optional.of(
           ConnectFailureCause.CERTIFICATE.appendHint("it belongs to another cluster"));
     } else if (skew.compareTo(MAX_CLOCK_SKEW) > 0) {
-      return Optional.of(ConnectFailureCause.CLOCK.appendHint("its time is " + nodeTime));
+      return Optional.of(
+          ConnectFailureCause.CLOCK.appendHint("the node's clock shows " + nodeTime));
     }
     return Json.at(health, "problems") instanceof List<?> problems && !problems.isEmpty()
         ? Optional.of("it is running and reports: " + problems.getFirst())

@@ -50,7 +50,7 @@ record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
         || dataBytes < 0
         || (long) bodyBytes + dataBytes > maxBytes) {
       throw new ProtocolException(
-          "it sent a malformed message, or one larger than %d bytes".formatted(maxBytes));
+          "the peer sent a malformed message, or one larger than %d bytes".formatted(maxBytes));
     }
     var body = readFully(input, bodyBytes);
     return new RpcFrame(

@@ -28,7 +28,7 @@ public record RpcHandshake(SoftwareVersion software, long incarnation) {
   static RpcHandshake of(RpcFrame frame) throws ProtocolException {
     var line = LINE.matcher(new String(frame.body(), US_ASCII));
     if (!line.matches()) {
-      throw new ProtocolException("its handshake has no valid version");
+      throw new ProtocolException("the peer's handshake has no valid version");
     }
     var protocol =
         new ProtocolVersion(Integer.parseInt(line.group(1)), Integer.parseInt(line.group(2)));

@@ -155,7 +155,7 @@ public final class ClusterNode implements Closeable {
     var holder = credentials.peer();
     if (!holder.equals(configuration.peer())) {
       throw new StorageException.InvalidArgument(
-          "%s belongs to the %s %s; use a separate 'data_dir' for %s"
+          "directory %s belongs to the %s %s; use a separate 'data_dir' for node %s"
               .formatted(
                   configuration.dataDirectory(),
                   JsonRecordMapper.enumName(holder.role()),

@@ -167,8 +167,8 @@ final class DatanodeDiskManager {
     for (var disk : working) {
       if (!names(wanted).contains(disk.name())) {
         throw new StorageException.InvalidArgument(
-            ("disk %s is missing under 'disks' and would be dropped at the next start; list"
-                    + " it along with the new disks")
+            ("disk %s is missing under 'disks' in the configuration file and would be"
+                    + " dropped at the next start; list it along with the new disks")
                 .formatted(disk.name()));
       }
     }

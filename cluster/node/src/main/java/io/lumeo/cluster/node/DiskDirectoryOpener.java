@@ -67,9 +67,9 @@ final class DiskDirectoryOpener {
     for (var name : names(disk.directory())) {
       if (name.startsWith(OWNER) && !own.contains(name)) {
         throw new StorageException.InvalidArgument(
-            ("%s belongs to datanode %s and may hold the only replicas; mount the disk on"
-                    + " that datanode, or delete only the file %s if this datanode replaces that"
-                    + " datanode in a restored cluster")
+            ("%s belongs to datanode %s and may hold the only replicas of some data; mount"
+                    + " the disk on that datanode, or delete only the file %s if the cluster was"
+                    + " restored and this datanode is the replacement")
                 .formatted(
                     disk.directory(),
                     name.substring(OWNER.length()),

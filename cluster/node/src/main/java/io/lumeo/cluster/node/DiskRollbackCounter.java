@@ -102,8 +102,8 @@ final class DiskRollbackCounter implements Closeable {
             RemedyAction.RESOLVE_DISKS
                 .of()
                 .withInstruction(
-                    "stop the datanode and run '{command}' with --set-aside if other"
-                        + " datanodes have its data, or otherwise with --accept"));
+                    "stop the datanode and run '{command}'; add --set-aside if other"
+                        + " datanodes have the same data, or --accept if they do not"));
       }
       catchUp(dataDirectory, directory);
     }
@@ -200,8 +200,8 @@ final class DiskRollbackCounter implements Closeable {
       if (!failing) {
         LOG.log(
             Level.WARNING,
-            "cannot update the rollback detection counter of {0}, so a rollback may go"
-                + " unnoticed: {1}",
+            "cannot update the counter that detects whether {0} was restored to an older"
+                + " state: {1}",
             directory,
             e);
       }

@@ -101,7 +101,10 @@ final class DiskRollbackGuard implements RpcHandler {
     if (lastFailure == null || loop.nanos() - failingSinceNanos < OVERDUE.toNanos()) {
       return List.of();
     }
-    var effect = serving ? "a rollback would go unnoticed" : "requests are not served";
+    var effect =
+        serving
+            ? "a disk restored to an older state would go unnoticed"
+            : "requests are not served";
     return List.of(
         "no leader has confirmed that the disks are current, so %s: %s"
             .formatted(effect, lastFailure));

@@ -23,7 +23,7 @@ final class HeartbeatMonitor implements RpcTransport {
   private HeartbeatCounts counts = new HeartbeatCounts(0, 0);
   private long lastResponseNanos;
   private String leader = "";
-  private String lastFailure = "none sent yet";
+  private String lastFailure = "no heartbeat has been sent yet";
   private boolean warned;
   private boolean identified;
   private List<String> masters = List.of();

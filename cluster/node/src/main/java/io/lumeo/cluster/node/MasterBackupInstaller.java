@@ -16,7 +16,8 @@ public final class MasterBackupInstaller {
     try (var _ = DirectoryLock.acquire(master.dataDirectory())) {
       if (MasterRestorer.hasLog(master)) {
         throw new StorageException.InvalidArgument(
-            "%s has existing state; to restore, move %s away on every master"
+            ("master %s has existing state; to restore the backup, first move directory %s"
+                    + " away on every master")
                 .formatted(master.id(), master.raftDirectory()));
       }
       saved.writeInto(master.dataDirectory());

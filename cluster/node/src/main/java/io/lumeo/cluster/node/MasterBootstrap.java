@@ -134,7 +134,11 @@ final class MasterBootstrap implements NodeHealthReporter {
         others.call(new ClusterAdminRequest.AddMaster(self), JOIN_TIMEOUT, JOIN_TIMEOUT),
         _ -> LOG.log(Level.INFO, "{0} joined the Raft group", self.node()),
         failure -> {
-          LOG.log(Level.WARNING, "{0} is not a member yet: {1}", self.node(), failure.getMessage());
+          LOG.log(
+              Level.WARNING,
+              "master {0} is not a member of the Raft group yet: {1}",
+              self.node(),
+              failure.getMessage());
           loop.schedule(JOIN_RETRY_DELAY, () -> requestMembership(loop, others, self));
         });
   }
@@ -162,14 +166,16 @@ final class MasterBootstrap implements NodeHealthReporter {
     metrics.gauge("raft_term", "The current Raft term.", status.term());
     metrics.gauge(
         "raft_is_leader", "1 if this master is the leader.", log.leaderTerm() > 0 ? 1 : 0);
-    metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
+    metrics.gauge(
+        "raft_applied_index", "Index of the last Raft log entry applied.", status.appliedIndex());
     metrics.gauge(
         "raft_silent_members", "Masters that the leader cannot reach.", status.silent().size());
     metrics.gauge(
         "metadata_count", "Total number of volumes, snapshots and extents.", stats.metadataCount());
     metrics.gauge(
         "file_metadata_ratio",
-        "Fraction of the file metadata memory limit in use; new files are rejected at 1.",
+        "Fraction of the file metadata memory limit in use; new files are rejected when it"
+            + " reaches 1.",
         stats.fileMemoryRatio());
     metrics.counter("api_requests", "Requests handled.", stats.requests());
     metrics.gauge("api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());

@@ -43,7 +43,7 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
       bootstrapLog(consensus, saved.description());
       DurableFiles.rename(unpacked, directory().resolve(IN_PROGRESS_FILE));
     }
-    LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
+    LOG.log(Level.WARNING, "restoring from the backup taken at {0}", saved.description().takenAt());
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
     var image = DiskRollbackCounterRemover.removeFrom(ExtentGeometry.STANDARD, saved.image());
     return Optional.of(new MasterMetadataBackup(ExtentGeometry.STANDARD, image, revoked));
@@ -77,8 +77,8 @@ record MasterRestorer(NodeConfiguration configuration, NodeCredentials credentia
     Files.createDirectories(raft);
     if (hasLog(configuration)) {
       throw new StorageException.InvalidArgument(
-          ("%s has both a backup to restore and existing state; move %s away on every"
-                  + " master to restore, or delete %s")
+          ("%s has both a backup to restore and existing state; to restore, move %s away on"
+                  + " every master; to keep the existing state, delete %s")
               .formatted(configuration.id(), raft, directory()));
     }
     if (!entries(raft).isEmpty()) {

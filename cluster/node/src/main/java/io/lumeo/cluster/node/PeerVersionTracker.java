@@ -136,7 +136,7 @@ final class PeerVersionTracker {
   private void recordVersion(String node, SoftwareVersion software) {
     var before = byNode.put(node, software);
     if (!software.equals(Objects.requireNonNullElse(before, SoftwareVersion.CURRENT))) {
-      LOG.log(Level.INFO, "{0} runs {1}", node, software);
+      LOG.log(Level.INFO, "node {0} runs version {1}", node, software);
     }
     var conflict = software.protocol().conflictWith(ProtocolVersion.CURRENT);
     if (conflict.isPresent() && node.equals(log.status().leader())) {

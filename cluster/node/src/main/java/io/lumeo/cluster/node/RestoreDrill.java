@@ -93,7 +93,9 @@ public final class RestoreDrill {
       saved.writeInto(layout.node("master-1").dataDirectory());
       try (var _ = start("master-1")) {
         checks.checkRestoreReport(restoreMaster(admin));
-        completeStep("restored the master from the state of " + saved.description().takenAt());
+        completeStep(
+            "restored the master from the state of the cluster at "
+                + saved.description().takenAt());
         completeStep("read %d files and verified their checksums".formatted(checks.verifyFiles()));
         try (var _ = start("gateway-1")) {
           int count = checks.readVolumes(requireNonNull(layout.nbdSockets().get("gateway-1")));
@@ -132,7 +134,8 @@ public final class RestoreDrill {
       without = report.reportedDatanodes().contains(DATANODE) ? others : without;
     } while (retries.awaitNextAttempt());
     throw new StorageException.Failed(
-        "restoring the drill's master timed out after " + UnitFormat.format(TIMEOUT));
+        "restoring the master of the temporary test cluster timed out after "
+            + UnitFormat.format(TIMEOUT));
   }
 
   private ClusterNode start(String name) throws IOException {
@@ -143,7 +146,7 @@ public final class RestoreDrill {
     var failure = fatal.get();
     if (failure != null) {
       throw new StorageException.Failed(
-          "a node of the drill cluster failed: " + failure.getMessage(), failure);
+          "a node of the temporary test cluster failed: " + failure.getMessage(), failure);
     }
   }
 

@@ -54,7 +54,7 @@ record RestoreDrillVerifier(
                     extent.pid(), extent.generation(), block, Sha256.hex(bytes));
             require(
                 admin.call(address, fetch, TIMEOUT).bytes().byteSize() == 0,
-                "block %d of extent %d differs".formatted(block, extent.pid()));
+                "block %d of extent %d differs from the backup".formatted(block, extent.pid()));
             surplus.clear(block);
           });
       require(surplus.isEmpty(), "extent %d has unexpected data".formatted(extent.pid()));
@@ -121,7 +121,7 @@ record RestoreDrillVerifier(
       require(
           pids(page.stream().map(ClusterAdminRequest.ExtentInfo::slot))
               .equals(pids(slots.stream().skip(first).limit(PAGE_SIZE))),
-          "the extent table of %s differs".formatted(volume.name()));
+          "the extent table of %s differs from the backup".formatted(volume.name()));
     }
   }
 
@@ -144,7 +144,7 @@ record RestoreDrillVerifier(
             device.read(offset, MemorySegment.ofArray(read));
             require(
                 Arrays.equals(read, 0, length, bytes, 0, length),
-                "%s differs at byte %d".formatted(volume.name(), offset));
+                "volume %s differs from the backup at byte %d".formatted(volume.name(), offset));
           }
         });
   }

@@ -26,7 +26,11 @@ final class RollbackMarkerFile implements DatanodeRollbackMarkerStore {
       if (bytes.limit() >= BYTES && bytes.getLong(0) == ~bytes.getLong(Long.BYTES)) {
         marker = bytes.getLong(0);
       } else {
-        LOG.log(Level.WARNING, "{0} is damaged; the masters will send a new marker", file);
+        LOG.log(
+            Level.WARNING,
+            "marker file {0}, which detects masters restored to an older state, is"
+                + " damaged; the masters will send a new marker",
+            file);
       }
     }
   }
@@ -51,7 +55,8 @@ final class RollbackMarkerFile implements DatanodeRollbackMarkerStore {
       if (!failing) {
         LOG.log(
             Level.WARNING,
-            "cannot write {0}, so a rollback of the masters may go unnoticed: {1}",
+            "cannot write marker file {0}, which is needed to detect a restore of the"
+                + " masters to an older state: {1}",
             file,
             e);
       }

@@ -31,8 +31,8 @@ public record ClusterTopology(Map<String, Set<String>> hostsByZone) {
   public Optional<String> placementWarning(RedundancyPolicy.ErasureCoding code) {
     if (hostCount() < fragments(code)) {
       return Optional.of(
-          ("%d+%d needs %d machines, but the cluster has %d; files stay replicated until"
-                  + " you add more")
+          ("erasure coding %d+%d needs %d machines, but the cluster has %d; files stay"
+                  + " replicated until you add more")
               .formatted(code.data(), code.parity(), fragments(code), hostCount()));
     }
     return zoneShortage(code).map(Problem::message);

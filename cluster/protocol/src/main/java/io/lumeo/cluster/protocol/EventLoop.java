@@ -35,8 +35,8 @@ public interface EventLoop extends Executor {
   void fatal(Throwable bug);
 
   /// Calls one of two callbacks when `future` completes. Unlike the future's own methods, this does
-  /// not swallow errors: an exception from a callback, or a failure other than an [java.io.IOException], is
-  /// [#fatal].
+  /// not swallow errors: an exception from a callback, or a failure other than an
+  /// [java.io.IOException], is [#fatal].
   default <T> void onComplete(
       CompletableFuture<T> future,
       Consumer<? super T> success,

@@ -83,7 +83,7 @@ public final class AwsSignatureV4 {
           "the request is not signed; anonymous access is not supported");
     }
     throw Code.INVALID_REQUEST.exception(
-        "the request must have exactly one Signature Version 4 signature (%s)"
+        "the request must be signed exactly once, using AWS Signature Version 4 (%s)"
             .formatted(ALGORITHM));
   }
 

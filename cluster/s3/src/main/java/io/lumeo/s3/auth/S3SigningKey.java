@@ -38,7 +38,7 @@ public final class S3SigningKey {
       mac.init(new SecretKeySpec(key, HMAC));
       return mac.doFinal(text.getBytes(UTF_8));
     } catch (GeneralSecurityException e) {
-      throw new AssertionError("every JDK has " + HMAC, e);
+      throw new AssertionError("this JDK does not provide " + HMAC, e);
     }
   }
 }

@@ -108,7 +108,7 @@ public enum ChecksumAlgorithm {
     try {
       return MessageDigest.getInstance(name);
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("the JDK has " + name, e);
+      throw new AssertionError("this JDK does not provide " + name, e);
     }
   }
 

@@ -14,8 +14,9 @@ import java.util.Map;
 /// surviving child has the content that its parent had.
 ///
 /// Calls block and are thread-safe, but the caller must serialize changes to one extent. They fail
-/// with [io.lumeo.block.StorageException.NotFound] for an unknown extent, [io.lumeo.block.StorageException.Damaged] on a checksum
-/// mismatch, and [io.lumeo.block.StorageException.OutOfSpace] before changing anything. After any other failure
+/// with [io.lumeo.block.StorageException.NotFound] for an unknown extent,
+/// [io.lumeo.block.StorageException.Damaged] on a checksum mismatch, and
+/// [io.lumeo.block.StorageException.OutOfSpace] before changing anything. After any other failure
 /// the disk must be taken offline.
 public interface ExtentStore extends Closeable {
   /// The maximum header size.

@@ -201,7 +201,8 @@ final class ExtentStoreJournal {
     }
     if (!hasLogSpace(sectors)) {
       throw new IllegalStateException(
-          "a batch of %d sectors does not fit a log of %d".formatted(sectors, label.logSectors()));
+          "a batch of %d sectors does not fit in a write-ahead log of %d sectors"
+              .formatted(sectors, label.logSectors()));
     }
   }
 

@@ -70,7 +70,8 @@ final class ExtentStoreSpaceManager {
     } catch (StorageException.OutOfSpace e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "cannot reserve the space of a store, so a write may take it offline: {0}",
+          "cannot reserve disk space for an extent store, so a later write may take the"
+              + " store offline: {0}",
           e.getMessage());
     }
   }

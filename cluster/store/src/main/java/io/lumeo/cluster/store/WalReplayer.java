@@ -22,7 +22,8 @@ final class WalReplayer {
     }
     if (!label.geometry().equals(geometry)) {
       throw new StorageException.InvalidArgument(
-          "%s was created for %s, not for %s; use it in a cluster with that geometry"
+          ("%s was created for the block and extent sizes %s, not for %s; use it in a"
+                  + " cluster with the original geometry")
               .formatted(logFile.name(), label.geometry(), geometry));
     }
     logFile.flush(); // after a killed process the last entry may be in the page cache only
@@ -44,12 +45,13 @@ final class WalReplayer {
     }
     if (label.position() < logLabel.position()) {
       throw file.damaged(
-          "it is an old copy at position %d, but the log begins at %d"
+          ("it is an old copy: it was saved at log position %d, but the write-ahead log"
+                  + " begins at position %d")
               .formatted(label.position(), logLabel.position()));
     }
     if (label.position() > logEnd) {
       throw log.damaged(
-          "it ends at position %d, but %s is at position %d"
+          "it ends at log position %d, but file %s is at position %d, so log entries are missing"
               .formatted(logEnd, file.name(), label.position()));
     }
   }

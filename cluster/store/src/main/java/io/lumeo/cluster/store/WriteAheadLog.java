@@ -113,7 +113,8 @@ final class WriteAheadLog {
 
   /// Reads all complete entries and advances the end past them.
   ///
-  /// @throws io.lumeo.block.StorageException.Damaged if an entry that may have been acknowledged is unreadable
+  /// @throws io.lumeo.block.StorageException.Damaged if an entry that may have been acknowledged is
+  ///   unreadable
   List<MemorySegment> recover() throws IOException {
     file.requireSize((long) sectors * SECTOR);
     var entries = new ArrayList<MemorySegment>();
@@ -176,7 +177,8 @@ final class WriteAheadLog {
         var sector = step.asSlice(i * SECTOR, SECTOR);
         if (sector.get(U64, ENTRY_POSITION) > end
             && ExtentStoreEncoding.hasValidChecksum(sector, index(first + i))) {
-          throw file.damaged("the entry at %d is missing, but a later one exists".formatted(end));
+          throw file.damaged(
+              "the log entry at position %d is missing, but a later one exists".formatted(end));
         }
       }
     }

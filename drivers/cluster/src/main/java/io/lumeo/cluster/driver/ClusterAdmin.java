@@ -207,9 +207,9 @@ public final class ClusterAdmin {
   public ClusterView limitRepair(long bytesPerSecond) throws StorageSystemException {
     if (bytesPerSecond < 0) {
       throw new StorageSystemException.InvalidArgument(
-          "the limit must not be negative; use 0 for no limit");
+          "the repair rate limit must not be negative; use 0 for no limit");
     }
-    masters.call("limit repair", new ClusterAdminRequest.LimitRepair(bytesPerSecond));
+    masters.call("limit the repair rate", new ClusterAdminRequest.LimitRepair(bytesPerSecond));
     return status();
   }
 

@@ -68,7 +68,7 @@ final class ClusterBottleneckDetector {
       return Optional.of(
           slow(
               node,
-              "requests on %s are queued for %d ms because of '%s'"
+              "requests on %s are queued for %d ms because of the limit set by '%s'"
                   .formatted(node, wait / 1000, key),
               "Raise that setting, and restart the datanode."));
     }

@@ -144,7 +144,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
             Problem.of(
                 ProblemCode.NODE_DOWN,
                 node,
-                "the heartbeats of %s do not arrive; %s".formatted(node, probeResults.get(node)),
+                "the heartbeats of %s do not arrive at the masters; %s"
+                    .formatted(node, probeResults.get(node)),
                 Remedy.manual("Fix the network path from that datanode to the masters.")));
       }
       if (status.hasAsyncWal(node)) {

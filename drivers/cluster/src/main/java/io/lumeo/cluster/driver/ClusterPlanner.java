@@ -125,7 +125,7 @@ record ClusterPlanner(String pool, VolumeLookup volumes, ClusterPlanBuilder buil
             "roll '%s' back to '%s'".formatted(volume.name(), name),
             new ClusterVolumeChange.Rollback(volume.uuid(), present))
         .step("permanently remove '%s'".formatted(name), new ClusterVolumeChange.Delete(present))
-        .note("existing clients are fenced; new clients can connect");
+        .note("clients that are connected now lose access to the volume; new clients can connect");
   }
 
   private ClusterPlanBuilder trim(Change.Trim change) throws StorageSystemException {

@@ -171,7 +171,7 @@ public final class RollingUpgrade {
       var now = handshake(node, step.address());
       if (!now.equals(before) && !now.software().equals(SoftwareVersion.CURRENT)) {
         throw new StorageSystemException.Refused(
-            "%s restarted with %s; install %s on its machine"
+            "%s restarted with the wrong version, %s; install %s on its machine"
                 .formatted(node, now.software(), SoftwareVersion.CURRENT));
       }
       return unless(!now.equals(before), "%s has not restarted yet", node);

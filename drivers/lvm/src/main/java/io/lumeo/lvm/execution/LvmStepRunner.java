@@ -386,7 +386,9 @@ public final class LvmStepRunner implements PlanStepRunner<LvmPlanStep> {
         return now.report()
             .volume(pool)
             .map(row ->
-                "%s has rejected a change that LVM has recorded, so their transaction ids differ; keep its volumes active and run: %s"
+                ("thin pool %s has rejected a change that LVM has recorded, so the pool's"
+                        + " and LVM's transaction ids differ; keep the pool's volumes active and"
+                        + " run: %s")
                     .formatted(row.fullName(), RemedyAction.DIAGNOSE.of().command()));
       }
     }

@@ -175,7 +175,7 @@ public final class LvmHealthEvaluator {
           State.INVALID,
           "snapshot %s has overflowed and its content is lost".formatted(name),
           removalRemedy(volume),
-          Remedy.manual("use a larger store for the next snapshot"));
+          Remedy.manual("use a larger copy-on-write store for the next snapshot"));
     }
     if (status instanceof DmTargetStatus.Failed failed) {
       return new HealthStatus(

@@ -43,7 +43,8 @@ record LvmHostChecks(
         ProblemCode.MONITOR_NOT_RUNNING,
         host.inventory().system(),
         settings.monitorAlive()
-            ? "LVM auto-extension is enabled, but activation/monitoring is 0"
+            ? "LVM auto-extension is enabled, but activation/monitoring is 0 in"
+                + " lvm.conf, which disables it"
             : "LVM auto-extension is enabled, but dmeventd is not running",
         settings.monitorAlive()
             ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
@@ -63,7 +64,7 @@ record LvmHostChecks(
       problems.add(
           ProblemCode.BACKUPS_OFF,
           host.inventory().system(),
-          "LVM metadata backups are disabled: backup/backup is 0",
+          "LVM metadata backups are disabled: backup/backup is 0 in lvm.conf",
           List.of(manual("Set backup/backup to 1 in lvm.conf.")));
     }
     if (backups.archivedFiles() > MAX_ARCHIVED_FILES) {
@@ -93,8 +94,8 @@ record LvmHostChecks(
         sequence == null
             ? "volume group %s has no metadata backup in %s"
                 .formatted(group.name(), backups.directory())
-            : ("the metadata backup of volume group %s is at sequence %d, but the current"
-                    + " sequence is %d")
+            : ("the metadata backup of volume group %s is out of date: it is at sequence"
+                    + " %d, but the current sequence is %d")
                 .formatted(group.name(), sequence, group.sequence()),
         host.maintain(group.uuid(), MaintenanceTask.BACKUP));
   }

@@ -83,14 +83,14 @@ record LvmSnapshotChecks(
     problems.add(
         ProblemCode.SNAPSHOT_NOT_EXTENDED,
         snapshot,
-        "the store of snapshot %s is not auto-extended: %s"
+        "the store of snapshot %s (its space for changed blocks) is not auto-extended: %s"
             .formatted(name, notExtendedReason(settings, monitored)),
         advice);
   }
 
   private static String notExtendedReason(LvmConfValues settings, boolean monitored) {
     if (!settings.snapshots().isEnabled()) {
-      return "activation/snapshot_autoextend_threshold is 100";
+      return "activation/snapshot_autoextend_threshold is 100 (disabled) in lvm.conf";
     }
     return settings.monitorAlive() && !monitored
         ? "dmeventd is not monitoring it"
@@ -113,7 +113,8 @@ record LvmSnapshotChecks(
     problems.add(
         ProblemCode.AMBIGUOUS_AT_BOOT,
         origin,
-        "%s matches both %s and a snapshot or clone that is activated at boot"
+        ("the reference %s is ambiguous: it matches both %s and a snapshot or clone that is"
+                + " activated at boot")
             .formatted(reference, name),
         List.of(manual("Refer to the volume in that file by its path, /dev/%s.".formatted(name))));
   }

@@ -150,7 +150,7 @@ record LvmVolumeChecks(LvmHealthCheckContext host, ProblemCollector problems) {
     problems.add(
         ProblemCode.FILE_SYSTEM_BEHIND,
         volume,
-        "%s is %s, but its %s file system is only %s"
+        "volume %s has a size of %s, but its %s file system is only %s"
             .formatted(
                 name(volume),
                 approximateBytes(volume.sizeBytes()),

@@ -65,7 +65,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
   }
 
   private static String describeSizes(PhysicalVolumeRow device) {
-    return "%s has %s, but LVM uses only %s"
+    return "device %s has a size of %s, but LVM uses only %s"
         .formatted(
             device.path(),
             approximateBytes(device.deviceBytes()),
@@ -114,7 +114,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
           add(
               ProblemCode.PATH_FAILED,
               path,
-              description + " has lost a path",
+              description + " has lost a path (multipath I/O)",
               "dmsetup status --target multipath",
               "Check the cable, the switch and the target of that path.");
     }
@@ -144,7 +144,7 @@ record PhysicalVolumeChecks(LvmHealthCheckContext host, ProblemCollector problem
           add(
               ProblemCode.DEVICE_MISMATCH,
               subject,
-              "%s is using %s, but LVM finds its physical volume on another device"
+              "volume %s is using device %s, but LVM finds its physical volume on another device"
                   .formatted(subject, detail),
               "lvs -o+devices " + shellQuote(subject),
               "Exclude the wrong device with LVM's filter or devices file.");

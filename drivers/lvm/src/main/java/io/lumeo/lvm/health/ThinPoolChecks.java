@@ -99,7 +99,7 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
     problems.add(
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
-        "pool %s has %s, but its volumes total %s and LVM does not auto-extend it"
+        "pool %s has a size of %s, but its volumes total %s and LVM does not auto-extend the pool"
             .formatted(
                 name(pool),
                 approximateBytes(pool.data().sizeBytes()),
@@ -192,14 +192,17 @@ record ThinPoolChecks(LvmHealthCheckContext host, ProblemCollector problems) {
         ProblemCode.NO_METADATA_SPARE,
         pool,
         spare == 0
-            ? "volume group %s has no metadata spare for pool %s".formatted(group, name)
-            : "the metadata spare of volume group %s is %s, but pool %s needs %s"
+            ? ("volume group %s has no metadata spare for pool %s; LVM needs this spare"
+                    + " volume to repair the pool")
+                .formatted(group, name)
+            : ("the metadata spare of volume group %s (a volume reserved for pool"
+                    + " repairs) is %s, but pool %s needs %s")
                 .formatted(
                     group, approximateBytes(spare), name, approximateBytes(metadata.sizeBytes())),
         List.of(
             manual(
-                ("Keep %s free in the volume group. LVM creates a spare when a pool is next"
-                        + " created or repaired.")
+                ("Keep %s free in the volume group. LVM creates a spare metadata volume"
+                        + " when a pool is next created or repaired.")
                     .formatted(approximateBytes(metadata.sizeBytes() - spare)))));
   }
 

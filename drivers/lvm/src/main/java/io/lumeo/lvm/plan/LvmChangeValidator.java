@@ -288,8 +288,8 @@ public final class LvmChangeValidator {
     if (adjacentFree.isPresent() && demand.physicalExtents() > adjacentFree.getAsLong()) {
       long free = adjacentFree.getAsLong();
       throw new OutOfSpace(
-          ("%s must be contiguous, but only %s of the required %s is free after it; change"
-                  + " the policy: lvchange --alloc normal %s")
+          ("%s must be contiguous, but only %s of the required %s is free directly after it"
+                  + " on the device; change the allocation policy: lvchange --alloc normal %s")
               .formatted(
                   volume.fullName(),
                   context.formatSize(free),
@@ -333,8 +333,8 @@ public final class LvmChangeValidator {
   static void rejectStoreForThin(LogicalVolumeRow origin) throws Refused {
     if (origin.isThin()) {
       throw new Refused(
-          ("%s is thin, and a store size would create a slow classic snapshot that can"
-                  + " overflow; omit the store size")
+          ("%s is thin, and specifying a store size would create a classic snapshot, which"
+                  + " is slow and can overflow; omit the store size")
               .formatted(origin.fullName()));
     }
   }
@@ -394,7 +394,9 @@ public final class LvmChangeValidator {
     }
     throw new Refused(
         snapshot.active()
-            ? "the store of %s is full or truncated, and merging it could destroy its origin; copy the readable files out of it instead"
+            ? ("the store of %s (the snapshot's space for changed blocks) is full or"
+                    + " truncated, and merging it could destroy its origin; copy the readable"
+                    + " files out of the snapshot instead")
                 .formatted(snapshot.fullName())
             : "%s is inactive, so its store cannot be checked; activate its origin first"
                 .formatted(snapshot.fullName()));

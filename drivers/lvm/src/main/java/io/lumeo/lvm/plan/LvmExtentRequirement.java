@@ -80,7 +80,8 @@ public record LvmExtentRequirement(long extents, long physicalExtents, long devi
     long each = devices == 0 ? 0 : Math.ceilDiv(physicalExtents, devices);
     if (devices > 1 && context.devicesWithFreeExtents(each) < devices) {
       throw new OutOfSpace(
-          "the volume spans %d devices, but %s does not have that many with %s free on each"
+          ("the volume spans %d devices, but volume group %s does not have that many"
+                  + " devices with %s free on each")
               .formatted(devices, context.groupName(), context.formatSize(each)),
           each * context.extentBytes());
     }

@@ -25,7 +25,9 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     var group = context.groupName();
     return builder
         .step(step("update LVM's backup of " + group, "vgcfgbackup", group))
-        .expect("LVM's backup of %s is at sequence %d", group, context.group().group().sequence())
+        .expect(
+            "LVM's backup of %s is at sequence %d, the current metadata version",
+            group, context.group().group().sequence())
         .build();
   }
 
@@ -70,7 +72,7 @@ record LvmMaintenancePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                   LvmCommandBuilder.of("pvresize", device.path()),
                   larger))
           .expect(
-              "%s: up to %s more on %s",
+              "%s: gains up to %s of space on device %s",
               context.groupName(), HumanFormat.bytes(device.unusedBytes()), device.path());
     }
     return builder.build();

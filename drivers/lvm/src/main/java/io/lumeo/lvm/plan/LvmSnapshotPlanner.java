@@ -34,7 +34,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (!origin.isThin()) {
       throw new Refused(
-          "%s is not thin, so its snapshot needs a store; specify the store size"
+          ("%s is not thin, so its snapshot needs a store for changed blocks; specify the"
+                  + " store size")
               .formatted(origin.fullName()));
     }
     return planThin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
@@ -117,17 +118,19 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       builder.note("the store can hold all of the origin, so it cannot overflow");
     }
     return builder
-        .require("%s has %s free for the store", context.groupName(), context.formatSize(extents))
+        .require(
+            "%s has %s free for the snapshot's copy-on-write store",
+            context.groupName(), context.formatSize(extents))
         .backUp()
         .frozenStep(classicSnapshotStep(context, origin, naming, extents, change.readOnly()))
         .expect(
             "a classic snapshot %s of %s", context.qualify(naming.storedName()), origin.fullName())
         .expect(
-            "%s: %d extents (%s) taken for its store",
+            "%s: %d extents (%s) taken by the snapshot for its store of changed blocks",
             context.groupName(), extents, context.formatSize(extents))
         .note(
             "while the snapshot exists, %s can be extended only when inactive; if the"
-                + " store fills, the snapshot is lost",
+                + " copy-on-write store fills, the snapshot is lost",
             origin.fullName())
         .build();
   }
@@ -200,7 +203,8 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     LvmChangeValidator.requireVisible(snapshot);
     if (!snapshot.isClassicSnapshot()) {
       throw new Refused(
-          "%s is not a classic snapshot and has no store".formatted(snapshot.fullName()));
+          "%s is not a classic snapshot and has no store of changed blocks to extend"
+              .formatted(snapshot.fullName()));
     }
     LvmChangeValidator.requireValidSnapshot(snapshot);
     LvmChangeValidator.requireStable(snapshot);
@@ -222,7 +226,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .backUp()
         .step(VolumeGrowthPlanner.extendStep(context, title, snapshot, extents))
         .expect(
-            "%s: %d extents (%s) taken",
+            "%s: %d extents (%s) will be allocated",
             context.groupName(), extents - now, context.formatSize(extents - now))
         .note("the store cannot be shrunk afterwards")
         .build();

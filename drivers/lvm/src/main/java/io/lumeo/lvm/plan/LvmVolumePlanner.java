@@ -46,7 +46,7 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     arguments.add(context.groupName());
     return addCreationSteps(change, PlanStepCondition.CreatedVolumeKind.THICK, arguments)
         .expect("a volume %s of %s", context.qualify(change.name()), context.formatSize(extents))
-        .expect("%s: %d extents taken", context.groupName(), extents)
+        .expect("%s: %d extents will be allocated", context.groupName(), extents)
         .build();
   }
 
@@ -135,7 +135,11 @@ record LvmVolumePlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     if (!snapshot.mergeFailed()) {
       LvmChangeValidator.requireValidSnapshot(snapshot);
     }
-    builder.backUp().expect("%s has the content of %s", volume.fullName(), snapshot.fullName());
+    builder
+        .backUp()
+        .expect(
+            "%s has the content of %s once the merge is complete",
+            volume.fullName(), snapshot.fullName());
     if (volume.active()) {
       builder.step(snapshot.isThin() ? thinMerge(volume, snapshot) : beginMerge(volume));
     } else {

@@ -237,7 +237,7 @@ public sealed interface PlanStepCondition {
       case Monitored c -> "dmeventd monitors %s".formatted(c.name());
       case HasVolumes c ->
           "the volume group contains the %d volumes of the backup".formatted(c.volumes().size());
-      case CommandSucceeded _ -> "its command has succeeded";
+      case CommandSucceeded _ -> "the step's command has succeeded";
     };
   }
 

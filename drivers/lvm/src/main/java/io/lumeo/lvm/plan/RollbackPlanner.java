@@ -64,7 +64,9 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
       }
     }
     return builder
-        .expect("%s has the content of %s", volume.fullName(), snapshot.fullName())
+        .expect(
+            "%s has the content of %s once the rollback is complete",
+            volume.fullName(), snapshot.fullName())
         .build();
   }
 
@@ -119,7 +121,7 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
           LvmSnapshotPlanner.classicSnapshotStep(context, volume, naming, extents, false));
     }
     builder.expect(
-        "%s preserves the current content of %s",
+        "%s will keep the content that %s had before the rollback",
         context.qualify(naming.storedName()), volume.fullName());
   }
 
@@ -201,7 +203,8 @@ public record RollbackPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                     named)
                 .withPreconditions(replaced))
         .note(
-            "%s gets a new LV UUID, and LVM's defaults for read-ahead, device number and autoactivation",
+            "%s gets a new LV UUID; its read-ahead, device number and autoactivation are"
+                + " reset to LVM's defaults",
             name);
     if (!volume.skipsActivation()) {
       builder.step(

@@ -74,7 +74,8 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             context.formatSize(metadata),
             HumanFormat.bytes(chunk))
         .expect(
-            "%s: %d extents taken, %d of them for the metadata spare",
+            "%s: %d extents will be allocated, %d of them for the metadata spare (a volume"
+                + " reserved for pool repairs)",
             context.groupName(), data + metadata + spare, spare)
         .note("the chunk size cannot be changed later")
         .build();
@@ -195,7 +196,7 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect(
             "%s: data %s → %s",
             pool.fullName(), HumanFormat.bytes(pool.sizeBytes()), context.formatSize(extents))
-        .expect("%s: %d extents taken", context.groupName(), demand.physicalExtents())
+        .expect("%s: %d extents will be allocated", context.groupName(), demand.physicalExtents())
         .note("the pool cannot be shrunk afterwards")
         .build();
   }
@@ -273,9 +274,10 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             "%s: metadata %s → %s",
             pool.fullName(), HumanFormat.bytes(pool.metadataBytes()), context.formatSize(extents))
         .expect(
-            "%s: up to %d extents taken, %d of them for the metadata spare",
+            "%s: up to %d extents will be allocated, %d of them for the metadata spare (a"
+                + " volume reserved for pool repairs)",
             context.groupName(), demand.physicalExtents() + spare, spare)
-        .note("a small part of the new space is used immediately for its index")
+        .note("a small part of the new metadata space is used immediately to track that space")
         .build();
   }
 
@@ -317,7 +319,10 @@ record ThinPoolPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect("the metadata of %s is rebuilt from its readable parts", pool.fullName())
         .expect("the old metadata is kept in %s", context.qualify(old))
         .note("activate the pool and check every file system in it before anything is written")
-        .note("unreadable mappings are lost; compare with thin_dump of %s", context.qualify(old))
+        .note(
+            "unreadable block mappings are lost; to find them, compare the result with the"
+                + " thin_dump output of %s",
+            context.qualify(old))
         .build();
   }
 

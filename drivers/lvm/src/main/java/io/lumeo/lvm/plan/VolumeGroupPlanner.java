@@ -101,7 +101,9 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
                 LvmCommandBuilder.of("vgcfgrestore", "-f", file, context.groupName()),
                 new PlanStepCondition.HasVolumes(
                     context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
-        .expect("%s: the volumes of sequence %d", context.groupName(), backup.sequence())
+        .expect(
+            "%s: the volumes of the backup (metadata sequence %d) will be restored",
+            context.groupName(), backup.sequence())
         .expect("restored as inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
         .note(
             "a removed volume is intact only if its space has not been overwritten or"
@@ -117,7 +119,8 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     }
     if (backup.hasThinPools()) {
       throw new Refused(
-          "%s had thin pools when %s was created; the restored pools would fail to start"
+          ("volume group %s had thin pools when backup %s was created; the restored pools"
+                  + " would fail to start")
               .formatted(group, name));
     }
     for (var volume : context.group().volumes()) {
@@ -150,7 +153,7 @@ record VolumeGroupPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
     context.group().devices().forEach(device -> devices.add(device.uuid()));
     if (!devices.equals(new TreeSet<>(backup.devices()))) {
       throw new Refused(
-          "the devices of %s have changed since %s was created".formatted(group, name));
+          "the devices of %s have changed since backup %s was created".formatted(group, name));
     }
   }
 }

@@ -101,7 +101,7 @@ record VolumeGrowthPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
             name, HumanFormat.bytes(volume.sizeBytes()), context.formatSize(extents));
     if (demand.physicalExtents() > 0) {
       builder.expect(
-          "%s: %d extents (%s) taken",
+          "%s: %d extents (%s) will be allocated",
           context.groupName(),
           demand.physicalExtents(),
           context.formatSize(demand.physicalExtents()));

@@ -103,7 +103,7 @@ public record SnapshotSpaceReader(
           progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
           if (progress.isCancelled()) {
             throw new StorageSystemException.Cancelled(
-                "counting was stopped before " + pool.fullName());
+                "the space calculation was stopped before it reached pool " + pool.fullName());
           }
           bytes.putAll(
               metadataSnapshots.withSnapshot(

@@ -408,7 +408,8 @@ public final class PoolMetadata {
     long root = topLevel.lookup(topLevelRoot, id.value(), BlockMapping.HOLE);
     if (root == BlockMapping.HOLE) {
       throw new StorageException.Damaged(
-          "thin device %s has details but no mappings".formatted(id),
+          "the pool metadata is inconsistent: thin device %s has details but no mappings"
+              .formatted(id),
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     return new ThinDeviceState(DeviceDetailsLayout.read(id, value, 0), root);
@@ -602,7 +603,8 @@ public final class PoolMetadata {
   private void checkSnapshotClock() throws StorageException {
     if (snapshotTime >= BlockMapping.MAX_TIME) {
       throw new StorageException.Unsupported(
-          "the pool's snapshot clock is exhausted after %d snapshots; copy the volumes to a new pool"
+          ("cannot take more snapshots: the pool's snapshot clock is exhausted after %d"
+                  + " snapshots, its lifetime limit; copy the volumes to a new pool")
               .formatted(BlockMapping.MAX_TIME));
     }
   }

@@ -59,11 +59,12 @@ final class MappingTreeNode {
     void validate(MappingTreeNode node) throws StorageException.Damaged {
       if (depth > MAX_DEPTH) {
         throw new StorageException.Damaged(
-            "node %d exceeds the maximum tree depth; check the metadata".formatted(node.block));
+            "B-tree node %d exceeds the maximum tree depth; check the metadata"
+                .formatted(node.block));
       }
       if (node.entryCount > 0 && !contains(node.keys[0], node.lastKey())) {
         throw new StorageException.Damaged(
-            "node %d has keys %d to %d, outside its range %d to %d; check the metadata"
+            "B-tree node %d has keys %d to %d, outside its range %d to %d; check the metadata"
                 .formatted(node.block, node.keys[0], node.lastKey(), begin, end - 1));
       }
     }

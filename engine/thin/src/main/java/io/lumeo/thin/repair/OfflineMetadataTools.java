@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
-/// throws [io.lumeo.block.StorageException.Busy] if it is already locked. See [PoolMetadataRecovery] for repair
-/// and restore.
+/// throws [io.lumeo.block.StorageException.Busy] if it is already locked. See
+/// [PoolMetadataRecovery] for repair and restore.
 public final class OfflineMetadataTools {
   private OfflineMetadataTools() {}
 
@@ -55,7 +55,8 @@ public final class OfflineMetadataTools {
 
   /// Writes the XML of `thin_dump`, with all mappings in full, and flushes `out`.
   ///
-  /// @throws io.lumeo.block.StorageException.Damaged at the first damage; the XML is then left unterminated
+  /// @throws io.lumeo.block.StorageException.Damaged at the first damage; the XML is then left
+  ///   unterminated
   public static void dump(PoolFiles files, OutputStream out, PoolProgressMonitor progress)
       throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {

@@ -237,7 +237,7 @@ final class PoolMetadataChecker {
       }
     } else if (mapped != UNKNOWN && recorded != mapped) {
       addProblem(
-          "%sthin device %d maps %d blocks, but its details record %d"
+          "%sthin device %d maps %d blocks, but the device list records %d"
               .formatted(prefix, id, mapped, recorded));
     }
   }

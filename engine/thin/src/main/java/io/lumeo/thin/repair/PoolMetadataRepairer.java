@@ -192,7 +192,8 @@ final class PoolMetadataRepairer {
             .findFirst()
             .orElseThrow(() ->
                 new StorageException.InvalidArgument(
-                    "metadata block %d is not a root candidate; the best is %d"
+                    ("metadata block %d is not a root candidate (a tree root that the"
+                            + " repair can start from); the best candidate is block %d")
                         .formatted(chosenRoot, ranked.getFirst().candidate().block())));
     candidateCount = ranked.size();
     candidates =

@@ -77,7 +77,7 @@ final class XmlDumpScanner {
   String text(String attribute) throws StorageException {
     var value = attributes.get(attribute);
     if (value == null) {
-      throw parseError("<%s> has no %s".formatted(tag, attribute));
+      throw parseError("element <%s> has no %s attribute".formatted(tag, attribute));
     }
     return value;
   }
@@ -115,7 +115,8 @@ final class XmlDumpScanner {
     }
     expect(quote);
     if (attributes.put(name, value.toString()) != null || attributes.size() > MAX_ATTRIBUTES) {
-      throw parseError("duplicate or excess attribute %s".formatted(name));
+      throw parseError(
+          "attribute %s is a duplicate, or the element has too many attributes".formatted(name));
     }
   }
 

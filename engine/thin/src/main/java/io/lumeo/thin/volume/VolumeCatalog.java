@@ -262,7 +262,8 @@ public final class VolumeCatalog implements Closeable {
     var text = new String(content, StandardCharsets.UTF_8);
     if (!hasHeader && !line(HEADER).startsWith(text)) {
       throw new StorageException.Damaged(
-          "%s is not a Lumeo catalog; move it away, and volumes will appear as thin-<id>"
+          ("%s is not a Lumeo catalog of volume names; if you move it away, volumes will"
+                  + " appear as thin-<id>")
               .formatted(file));
     }
   }
@@ -270,7 +271,8 @@ public final class VolumeCatalog implements Closeable {
   private void replayLine(String record) throws StorageException {
     if (lines++ == 0 && !isHeader(record)) {
       throw new StorageException.Damaged(
-          "%s has no Lumeo catalog header; move it away, and volumes will appear as thin-<id>"
+          ("file %s has no Lumeo catalog header; if you move it away, volumes will appear"
+                  + " as thin-<id>")
               .formatted(file));
     }
     try {

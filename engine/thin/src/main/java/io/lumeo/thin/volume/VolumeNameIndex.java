@@ -91,7 +91,8 @@ final class VolumeNameIndex {
     }
     if (free.size() < count) {
       throw new StorageException.OutOfSpace(
-          "the pool has %d devices and no ids for %d more; delete some volumes or snapshots"
+          ("the pool has %d thin devices and not enough free device ids for %d more; delete"
+                  + " some volumes or snapshots")
               .formatted(names.size(), count));
     }
     return free;

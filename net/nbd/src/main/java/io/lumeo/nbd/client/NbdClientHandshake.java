@@ -201,7 +201,8 @@ final class NbdClientHandshake {
     int lengthBytes = header.getInt();
     if (magic != NbdProtocol.OPTION_REPLY_MAGIC || repliedOption != option) {
       throw new IOException(
-          "the NBD server sent an invalid reply to option %d: magic 0x%016x, option %d"
+          ("the NBD server sent an invalid reply to option %d: the reply has magic 0x%016x"
+                  + " and option number %d")
               .formatted(option, magic, repliedOption));
     }
     if (lengthBytes < 0 || lengthBytes > MAX_REPLY_BYTES) {

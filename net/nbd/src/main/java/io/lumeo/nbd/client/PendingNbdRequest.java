@@ -40,7 +40,8 @@ final class PendingNbdRequest {
   MemorySegment targetSlice(long from, long bytes) throws IOException {
     if (command != NbdCommand.READ || from < offset || bytes > offset + lengthBytes - from) {
       throw new IOException(
-          "the NBD server sent unexpected bytes %d+%d in reply to %s".formatted(from, bytes, this));
+          "the NBD server sent unexpected bytes (offset %d, length %d) in reply to %s"
+              .formatted(from, bytes, this));
     }
     receivedBytes += bytes;
     return target.asSlice(from - offset, bytes);
@@ -66,7 +67,8 @@ final class PendingNbdRequest {
     if (failure == null && command == NbdCommand.READ && receivedBytes != lengthBytes) {
       failure =
           new IOException(
-              "the NBD server sent %d bytes in reply to %s".formatted(receivedBytes, this));
+              "the NBD server sent %d bytes in reply to %s, which is not the requested length"
+                  .formatted(receivedBytes, this));
     }
     done.countDown();
   }

@@ -37,7 +37,8 @@ final class BlockStatusReply {
     selected.context().query(offset, lengthBytes, status::add);
     if (status.count == 0) {
       throw new IOException(
-          "the export reported no status for range %d+%d".formatted(offset, lengthBytes));
+          "the export reported no status for the range at offset %d, length %d"
+              .formatted(offset, lengthBytes));
     }
     return status;
   }

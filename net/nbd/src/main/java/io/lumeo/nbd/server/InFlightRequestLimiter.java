@@ -51,7 +51,7 @@ final class InFlightRequestLimiter {
   /// Admits a request without a buffer, waiting for this connection's limits.
   void acquire() throws InterruptedException {
     boolean acquired = acquire(0);
-    assert acquired : "acquiring zero bytes cannot fail";
+    assert acquired : "a request for zero bytes was unexpectedly denied";
   }
 
   void release(long lengthBytes) {

@@ -152,7 +152,7 @@ final class NbdRequestProcessor {
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "Dropping a client of export \"{0}\": {1}", session.exportName(), e);
     } catch (InterruptedException e) {
-      throw new AssertionError("connection threads are never interrupted", e);
+      throw new AssertionError("a connection thread was unexpectedly interrupted", e);
     } catch (RuntimeException | Error e) {
       LOG.log(Level.ERROR, "Dropping a client of export \"" + session.exportName() + "\"", e);
       if (!Thread.currentThread().equals(reader)) {
@@ -581,7 +581,9 @@ final class NbdRequestProcessor {
       throw new StorageException.Unsupported("fast zeroing is not supported for this range");
     }
     var mode =
-        (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0 ? WriteZeroesMode.MAY_PUNCH : WriteZeroesMode.KEEP_ALLOCATED;
+        (flags & NbdProtocol.CMD_FLAG_NO_HOLE) == 0
+            ? WriteZeroesMode.MAY_PUNCH
+            : WriteZeroesMode.KEEP_ALLOCATED;
     try {
       device.writeZeroes(offset, lengthBytes, mode);
     } catch (StorageException.Unsupported e) {
@@ -793,7 +795,8 @@ final class NbdRequestProcessor {
       var text = message == null ? known.toString() : message;
       var error = NbdError.of(command, known);
       var level = counters.logThrottle().level(error, System.nanoTime());
-      LOG.log(level, "{0} of export \"{1}\" failed: {2}", command, session.exportName(), text);
+      LOG.log(
+          level, "{0} request on export \"{1}\" failed: {2}", command, session.exportName(), text);
       replies.sendError(cookie, error, text);
     } else {
       LOG.log(Level.ERROR, command + " of export \"" + session.exportName() + "\"", failure);
@@ -807,7 +810,7 @@ final class NbdRequestProcessor {
     try {
       inFlight.awaitIdle();
     } catch (InterruptedException e) {
-      throw new AssertionError("connection threads are never interrupted", e);
+      throw new AssertionError("a connection thread was unexpectedly interrupted", e);
     }
     requests.close();
     replies.close();

@@ -45,7 +45,7 @@ final class NbdRequestValidator {
   private @Nullable NbdRequestRejection validatePayload(
       NbdCommand command, int flags, long offset, long lengthBytes) {
     if ((flags & NbdProtocol.CMD_FLAG_DF) != 0 && !structuredReplies) {
-      return invalid("DF needs structured replies");
+      return invalid("The DF (do not fragment) flag needs structured replies");
     }
     if (lengthBytes > maxPayloadBytes) {
       return invalid("The length exceeds the maximum payload");

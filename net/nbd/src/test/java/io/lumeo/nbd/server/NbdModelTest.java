@@ -58,7 +58,8 @@ class NbdModelTest {
         Arrays.fill(model, offset, offset + length, (byte) 0);
       }
       case 4 -> {
-        var mode = random.nextBoolean() ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH;
+        var mode =
+            random.nextBoolean() ? WriteZeroesMode.KEEP_ALLOCATED : WriteZeroesMode.MAY_PUNCH;
         device.writeZeroes(offset, length, mode);
         Arrays.fill(model, offset, offset + length, (byte) 0);
       }

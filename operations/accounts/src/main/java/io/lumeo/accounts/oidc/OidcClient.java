@@ -136,7 +136,8 @@ public final class OidcClient {
     var found = discover();
     var response = redeem(code, attempt, redirectUri, found.endpoints());
     if (!(response.get("id_token") instanceof String token)) {
-      throw new ProviderUnavailableException("%s returned no 'id_token'".formatted(issuer()));
+      throw new ProviderUnavailableException(
+          "identity provider %s returned no 'id_token'".formatted(issuer()));
     }
     var claims = new HashMap<>(found.tokens().validate(token, attempt).getClaims());
     if (groups(claims).isEmpty()) {

@@ -33,7 +33,7 @@ record OidcEndpoints(
       throws ProviderUnavailableException {
     if (!issuer.toString().equals(document.get("issuer"))) {
       throw new ProviderUnavailableException(
-          "%s reports the issuer '%s'; the configured issuer must match exactly"
+          "identity provider %s reports the issuer '%s'; the configured issuer must match exactly"
               .formatted(issuer, document.get("issuer")));
     }
     return new OidcEndpoints(
@@ -64,9 +64,11 @@ record OidcEndpoints(
         }
       } catch (IllegalArgumentException e) {
         throw new ProviderUnavailableException(
-            "%s reports an invalid URL for '%s'".formatted(issuer, name), e);
+            "identity provider %s reports an invalid URL for '%s'".formatted(issuer, name), e);
       }
     }
-    throw new ProviderUnavailableException("%s reports no usable '%s'".formatted(issuer, name));
+    throw new ProviderUnavailableException(
+        "identity provider %s reports no usable '%s' in its discovery document"
+            .formatted(issuer, name));
   }
 }

@@ -233,7 +233,7 @@ public final class ChangeService {
       } catch (StorageSystemException failure) {
         return notApplied(intent, reason, JobActionResult.notStarted(failure));
       } catch (RuntimeException bug) {
-        var message = "%s cannot plan: %s".formatted(system.name(), bug);
+        var message = "system %s cannot plan the change: %s".formatted(system.name(), bug);
         return notApplied(intent, reason, new JobActionResult.Failed(message, false));
       }
       if (isDry) {
@@ -307,7 +307,7 @@ public final class ChangeService {
     } catch (IOException e) {
       throw isBegun
           ? new StorageSystemException.PartiallyApplied(
-              "%s finished, but its outcome could not be recorded: %s"
+              "operation %s finished, but its outcome could not be recorded: %s"
                   .formatted(intent.verb(), e.getMessage()),
               e)
           : notRecorded(e);
@@ -487,7 +487,8 @@ public final class ChangeService {
       // The next poll shows what the driver did.
       result =
           new JobActionResult.Failed(
-              "%s ended unexpectedly: %s".formatted(system.name(), bug), true);
+              "the operation on system %s ended unexpectedly: %s".formatted(system.name(), bug),
+              true);
       thrown = bug;
     }
     return new Execution(

@@ -145,7 +145,7 @@ public final class InterruptedPlanRecovery {
     } else {
       var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
       var reason =
-          "cannot resume or roll back plan %s, started at %s to %s: %s"
+          "cannot resume or roll back plan %s (started at %s to %s): %s"
               .formatted(plan.id(), interrupted.begunAt(), steps, message);
       recorder.recordEvent(intent, reason, execution);
       state

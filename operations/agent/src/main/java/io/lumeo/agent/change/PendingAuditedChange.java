@@ -73,8 +73,8 @@ public final class PendingAuditedChange {
     for (var open : intents) {
       if (isAbandoned(open.entry()) && !hasEndedSince(audit, open.entry())) {
         var reason =
-            ("outcome unknown: the process that wrote record %d has exited; check whether"
-                    + " the change was applied")
+            ("outcome unknown: the process that wrote audit record %d has exited; check"
+                    + " whether the change was applied")
                 .formatted(open.sequence());
         audit.append(open.entry().outcome(AuditResult.PARTIAL, reason));
       }

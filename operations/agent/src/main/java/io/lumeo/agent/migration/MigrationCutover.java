@@ -254,7 +254,8 @@ public final class MigrationCutover {
     } catch (StorageSystemException stillFenced) {
       failure.addSuppressed(stillFenced);
       throw new StorageSystemException.PartiallyApplied(
-          "%s; the volume stays fenced until the migration is finished or cancelled"
+          ("%s; the volume stays fenced (renamed to prevent writes) until the migration is"
+                  + " finished or cancelled")
               .formatted(failure.getMessage()),
           failure);
     }
@@ -371,8 +372,8 @@ public final class MigrationCutover {
   /// If a cutover was killed, the new volume may have been in use for days.
   private StorageSystemException writtenAfterCommit(String old) throws StorageSystemException {
     return new StorageSystemException.Refused(
-        ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"
-                + " cancel the migration, which keeps both volumes")
+        ("volume %s has moved, but the old volume %s may have been written to since; %s; to"
+                + " ignore those writes, cancel the migration, which keeps both volumes")
             .formatted(
                 migration.source().name(),
                 old,

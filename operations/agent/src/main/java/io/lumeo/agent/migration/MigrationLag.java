@@ -36,7 +36,7 @@ public record MigrationLag(
             source.system(),
             target.system(),
             (_, change) -> {
-              throw new AssertionError("a proposal changes nothing: " + change);
+              throw new AssertionError("estimating a transfer must not apply a change: " + change);
             });
     return new MigrationLag(
         migration.isFenced(here),

@@ -64,7 +64,7 @@ public record MigrationRun(
     var volume = volume(here);
     if (volume.kind() != Volume.Kind.THIN) {
       throw new StorageSystemException.Unsupported(
-          "%s is not thin, so its changed blocks cannot be tracked; copy its files instead"
+          "volume %s is not thin, so its changed blocks cannot be tracked; copy its files instead"
               .formatted(here.nameOf(volume)));
     }
     var first = migration.source().name().text();
@@ -240,7 +240,8 @@ public record MigrationRun(
         .volumeIn(here)
         .orElseThrow(() ->
             new NotFound(
-                "%s was deleted; cancel its migration".formatted(migration.source().name())));
+                "volume %s was deleted; cancel its migration"
+                    .formatted(migration.source().name())));
   }
 
   /// The policy's, the oldest first.

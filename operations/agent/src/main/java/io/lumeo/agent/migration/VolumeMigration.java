@@ -61,7 +61,7 @@ public record VolumeMigration(PolicySettings policy, MigrationSettings settings)
         var system =
             host.location().selectingDirectory().map(StorageAddress::systemOf).orElse(host.name());
         throw new StorageSystemException.Refused(
-            "the migration that brought %s here is not finished".formatted(volume.name()),
+            "the previous migration of volume %s is not finished".formatted(volume.name()),
             RemedyAction.FINISH_MIGRATION
                 .of(system + ":" + bringing.id())
                 .withInstruction("finish it first: {command}"));

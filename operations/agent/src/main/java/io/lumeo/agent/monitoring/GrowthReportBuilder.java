@@ -101,7 +101,8 @@ public final class GrowthReportBuilder {
   public static String basis(@Nullable ForecastResult ahead) {
     return switch (ahead) {
       case SeriesForecast forecast ->
-          "A %s fitted to %s of history; the backtest error was %s at a horizon of %s."
+          ("The forecast is a %s fitted to %s of history; the backtest error was %s when"
+                  + " predicting %s ahead.")
               .formatted(
                   method(forecast),
                   text(forecast.window()),

@@ -125,7 +125,7 @@ final class HealthCheckJob implements PeriodicJob {
       // Earlier results stay; the polls report that the host is unreachable.
       LOG.log(
           System.Logger.Level.WARNING,
-          "{0} could not be checked: {1}",
+          "the health of host {0} could not be checked: {1}",
           host.name(),
           failure.getMessage());
     }

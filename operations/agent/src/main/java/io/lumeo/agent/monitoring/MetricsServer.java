@@ -57,7 +57,8 @@ final class MetricsServer implements AutoCloseable {
       return opened;
     } catch (IOException e) {
       throw new IOException(
-          "metrics cannot be served on %s:%d: %s; choose another port under 'metrics', or 0 for none"
+          ("metrics cannot be served on %s:%d: %s; choose another port under 'metrics', or"
+                  + " port 0 to disable metrics")
               .formatted(address.getHostString(), port, e.getMessage()),
           e);
     }
@@ -80,7 +81,8 @@ final class MetricsServer implements AutoCloseable {
     synchronized (this) { // one page is rendered at a time
       if (!scrapes.contains(exchange)) {
         throw new HttpProblemException(
-            ProblemCode.TOO_MANY, "a newer scrape has replaced this one");
+            ProblemCode.TOO_MANY,
+            "this metrics request was cancelled because a newer scrape arrived");
       }
       return metrics.handle(call);
     }

@@ -28,7 +28,8 @@ record NotificationChannelProgramRunner(CommandRunner commands) implements Progr
       throw new IOException(e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("%s was interrupted".formatted(arguments.getFirst()), e);
+      throw new IOException(
+          "notification command %s was interrupted".formatted(arguments.getFirst()), e);
     }
   }
 }

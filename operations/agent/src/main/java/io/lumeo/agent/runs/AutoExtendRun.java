@@ -189,7 +189,8 @@ public final class AutoExtendRun {
   private void extend(AutoExtendCandidate item, AutoExtendDecision.Grow grow) throws IOException {
     if (item.growsFileSystem() && !isFilled(item)) {
       var reason =
-          "%s; the file system must fill %s before the volume is extended"
+          ("%s; the file system must first grow to the current size of volume %s before the"
+                  + " volume is extended")
               .formatted(grow.reason(), item.name());
       act(item, new Change.GrowFileSystem(item.uuid()), reason);
     } else {

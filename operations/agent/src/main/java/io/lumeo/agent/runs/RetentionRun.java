@@ -163,7 +163,8 @@ public final class RetentionRun {
   JobActionResult release(ManagedHost host, Volume snapshot) throws IOException {
     var owner = VolumeSelection.facts(snapshot).owner();
     var warning =
-        "warning: %s was renamed or made writable, so policy %s has released it; delete it yourself when it is no longer needed"
+        ("warning: %s was renamed or made writable, so policy %s no longer manages it;"
+                + " delete it yourself when it is no longer needed")
             .formatted(snapshot.name(), owner);
     var intent =
         AuditIntent.scheduled("policy:" + owner, "snapshot.release", host.name(), snapshot.uuid())

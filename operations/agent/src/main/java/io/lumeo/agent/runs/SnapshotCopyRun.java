@@ -186,7 +186,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
     checkReadable(to.host());
     if (named.pool().equals(to.pool().uuid())) {
       throw new Refused(
-          "%s is in that pool itself; specify the pool that holds its copies".formatted(name));
+          "the source %s is in that pool; specify the pool that holds its copies instead"
+              .formatted(name));
     }
     var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
     var comparer = new SnapshotCopyComparer(from.system(), to.host().system(), applier());
@@ -215,7 +216,8 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         .noneMatch(result ->
             !named.isSnapshot() || result.pair().snapshot().uuid().equals(named.uuid()))) {
       throw new StorageSystemException.NotFound(
-          "%s has no complete copy of %s whose source snapshot still exists; copy a snapshot first"
+          ("nothing to compare: %s has no complete copy of %s whose source snapshot still"
+                  + " exists; copy a snapshot first")
               .formatted(to.host().name(), name));
     }
     return "every copy on %s equals its source (%d compared)"

@@ -162,7 +162,7 @@ sealed interface SnapshotCreationDecision {
       return admission instanceof AdmissionDecision.Admitted
           ? create(
               new Change.StoreSize.Bytes(size.bytes()),
-              "as configured, with a store of %s: %s"
+              "as configured, with a store of %s for changed blocks: %s"
                   .formatted(MetricUnit.BYTES.format((double) size.bytes()), size.reason()))
           : notNow(admission);
     }

@@ -147,8 +147,8 @@ final class SnapshotPolicyRun {
   /// Skips the whole group because one member cannot be taken.
   private void refuseGroup() throws IOException {
     var reason =
-        ("policy %s snapshots its volumes together, and another of its volumes cannot be"
-                + " snapshotted")
+        ("policy %s takes snapshots of all its volumes or none, and another of its volumes"
+                + " cannot be snapshotted")
             .formatted(policy.id());
     for (var one : wanted) {
       report.add(one.name, context.refuse(intent("snapshot.create", one.volume), reason));

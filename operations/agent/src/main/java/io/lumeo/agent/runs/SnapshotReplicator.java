@@ -275,7 +275,9 @@ public final class SnapshotReplicator {
       var target =
           hosts
               .apply(settings.to())
-              .orElseThrow(() -> new Unreachable("%s is not managed yet".formatted(settings.to())));
+              .orElseThrow(() ->
+                  new Unreachable(
+                      "destination host %s is not managed yet".formatted(settings.to())));
       return SnapshotCopyTarget.on(target, settings.pool());
     }
 

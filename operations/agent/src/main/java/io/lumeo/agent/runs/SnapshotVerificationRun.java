@@ -167,7 +167,7 @@ public final class SnapshotVerificationRun {
       } catch (IllegalArgumentException noManifest) {
         return new JobActionResult.Failed(
             new StorageSystemException.Damaged(
-                "%s: its manifest %s is unusable: %s"
+                "%s: its checksum manifest %s is unusable: %s"
                     .formatted(name, manifest.get(), noManifest.getMessage())));
       }
     }
@@ -246,7 +246,8 @@ public final class SnapshotVerificationRun {
                   "%s failed verification: %s"
                       .formatted(name, describe(inspection.checksWith(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
-          notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
+          notVerifiable(
+              name, unchecked.isEmpty() ? "nothing in the snapshot could be checked" : unchecked);
       case PASSED -> {
         int passed = inspection.checksWith(Verdict.PASSED).size();
         var effect =

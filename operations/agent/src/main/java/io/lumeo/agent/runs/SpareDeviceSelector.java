@@ -75,7 +75,7 @@ final class SpareDeviceSelector {
     try {
       var plan = host.system().plan(new Change.AddDevices(item.group(), List.of(device)));
       return plan.isEmpty()
-          ? Optional.of("spare %s is already in the volume group".formatted(device))
+          ? Optional.of("spare device %s is already in the volume group".formatted(device))
           : Optional.empty();
     } catch (StorageSystemException.Refused | StorageSystemException.NotFound refusal) {
       return Optional.of("cannot use spare %s: %s".formatted(device, refusal.getMessage()));

@@ -51,7 +51,7 @@ public record SmtpChannel(
   public SmtpChannel {
     if (user.isPresent() != password.isPresent()) {
       throw new IllegalArgumentException(
-          "%s needs both a user and a password, or neither".formatted(server));
+          "SMTP server %s needs both a user and a password, or neither".formatted(server));
     }
     if (user.isPresent() && security == Security.NONE) {
       throw new IllegalArgumentException(

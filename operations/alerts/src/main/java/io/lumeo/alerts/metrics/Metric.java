@@ -9,7 +9,7 @@ import java.util.Map;
 public enum Metric {
   HOST_UP("host", "1 if the host responded to the last poll."),
   SCRAPE_DURATION_SECONDS("host", "Duration of the last poll of the host."),
-  INVENTORY_AGE_SECONDS("host", "Age of the host's inventory."),
+  INVENTORY_AGE_SECONDS("host", "Time since the host's pools and volumes were last read."),
   SCRAPE_AGE_SECONDS("", "Age of the values on this page, which are collected in the background."),
   AUDIT_LOG_BROKEN("", "1 if the audit log fails verification or cannot be written."),
   UNFINISHED_PLANS("host", "Number of interrupted changes."),
@@ -20,7 +20,7 @@ public enum Metric {
   VG_EXTENSION_STEP_BYTES(
       "host vg",
       "Free space needed for the largest upcoming extension in the volume group, including"
-          + " the reserve."),
+          + " the reserve (space that must stay free)."),
   THIN_POOL_INFO(Type.INFO, "host vg pool uuid kind", "The pool's identity."),
   THIN_POOL_DATA_SIZE_BYTES("host vg pool", "Size of the pool's data."),
   THIN_POOL_DATA_USED_BYTES("host vg pool", "The pool's data in use."),
@@ -44,16 +44,18 @@ public enum Metric {
       "Forecast time until the pool is full, by quantile; +Inf for never."),
   THIN_POOL_BURN_TIME_TO_FULL_SECONDS(
       "host vg pool", "Time until the pool is full at the current rate; +Inf for never."),
-  LV_INFO(Type.INFO, "host vg pool lv uuid kind origin", "The volume's identity."),
+  LV_INFO(
+      Type.INFO, "host vg pool lv uuid kind origin", "Identifies the volume through its labels."),
   LV_SIZE_BYTES("host vg pool lv", "Size of the volume."),
   LV_MAPPED_BYTES("host vg pool lv", "Mapped space of a thin volume, including shared blocks."),
   SNAPSHOT_CREATED_TIMESTAMP_SECONDS("host vg pool lv", "Creation time of the snapshot."),
   SNAPSHOT_COW_USED_RATIO(
-      "host vg pool lv", "The used share of a classic snapshot's store, 0 to 1."),
+      "host vg pool lv", "Used fraction of a classic snapshot's copy-on-write space, 0 to 1."),
   SNAPSHOT_COW_TIME_TO_FULL_SECONDS(
       Type.SUMMARY,
       "host vg pool lv",
-      "Forecast time until a classic snapshot's store is full, by quantile; +Inf for never."),
+      "Forecast time until a classic snapshot's copy-on-write store is full, by quantile;"
+          + " +Inf for never."),
   SNAPSHOT_COW_BURN_TIME_TO_FULL_SECONDS(
       "host vg pool lv",
       "Time until the snapshot store is full at the current rate; +Inf for never."),
@@ -86,19 +88,20 @@ public enum Metric {
   POLICY_FAILED("host policy", "1 if the policy's last run failed fully or partly."),
   POLICY_SNAPSHOTS("host policy", "Snapshots that the policy keeps."),
   SNAPSHOTS_LEFT_BEHIND(
-      "host policy", "Snapshots without a hold whose policy is no longer configured."),
+      "host policy",
+      "Number of snapshots whose policy is no longer configured, excluding held snapshots."),
   POLICY_RUNS_TOTAL(Type.COUNTER, "host policy result", "Runs of the policy."),
   CLEANUP_FAILED("host policy", "1 if expired snapshots could not be removed."),
   VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS(
       "host policy",
-      "Time of the policy's last snapshot verification. Before the first one, the time"
-          + " the policy started."),
+      "Time of the policy's last snapshot verification, or the policy's start time if"
+          + " nothing has been verified yet."),
   VERIFICATION_FAILED(
       "host policy", "1 if the last verification failed; unverifiable snapshots do not count."),
   COPIED_UP_TO_TIMESTAMP_SECONDS(
       "host policy target",
-      "Time up to which the policy's snapshots are replicated to the target. Before the"
-          + " first copy, the time replication started."),
+      "Time up to which the policy's snapshots are replicated to the target, or the start"
+          + " time of replication if nothing has been copied yet."),
   COPY_FAILED(
       "host policy target",
       "1 as long as a snapshot of the policy cannot be copied to the target."),

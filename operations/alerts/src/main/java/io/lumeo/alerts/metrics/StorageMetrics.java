@@ -91,7 +91,8 @@ public final class StorageMetrics {
     if (rule.quantity() != MetricUnit.FLAG
         || !(rule.measure() instanceof MetricExpression.Gauge flag)) {
       throw new IllegalArgumentException(
-          "%s is a metric rule and cannot be raised by a health check".formatted(rule.name()));
+          "alert %s is based on a metric and cannot be raised by a health check"
+              .formatted(rule.name()));
     }
     var labels = new TreeMap<>(flag.only());
     if (rule.isChecked()) {

@@ -26,5 +26,6 @@ public record AuditSettings(
               "indexed",
               ConfigScalarTypes.duration("1d", "3650d"),
               "400d",
-              "how long records stay indexed; older records are searched in the files");
+              "how long audit records stay in the search index; searches for older records"
+                  + " read the log files");
 }

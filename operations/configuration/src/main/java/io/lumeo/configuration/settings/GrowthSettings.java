@@ -43,7 +43,7 @@ public record GrowthSettings(
               ConfigScalarTypes.percentage(1, 99),
               "70%",
               "the usage that triggers an extension")
-          .withDefault("step", STEP, "25%", "the increment")
+          .withDefault("step", STEP, "25%", "the amount added by each extension")
           .optional(
               "maximum", ConfigScalarTypes.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
           .withCheck(GrowthSettings::checkMaximum);
@@ -81,12 +81,12 @@ public record GrowthSettings(
               "mode",
               ConfigScalarTypes.oneOf(Mode.class),
               "managed",
-              "who performs the extension: Lumeo (managed) or LVM (delegate); both use"
-                  + " this threshold and step")
+              "whether Lumeo ('managed') or LVM ('delegate') performs the extension; both"
+                  + " use the rule's threshold and step")
           .optional(
               "threshold",
               ConfigScalarTypes.percentage(1, 99),
-              "the usage that triggers an extension (default: 80%; 70% for snapshot stores)")
+              "the usage that triggers an extension (default: 80%; 70% for classic snapshots)")
           .withDefault(
               "step", STEP, "20%", "the increment, as a size or a percentage of the current size")
           .optional("maximum", ConfigScalarTypes.SIZE, "the maximum size")

@@ -249,7 +249,7 @@ public record HostSettings(String name, Location location) {
     for (var driver : drivers) {
       if (sections.putIfAbsent(driver.kind(), section(driver)) != null) {
         throw new IllegalStateException(
-            "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
+            "two storage drivers are of kind '%s'; remove one of them".formatted(driver.kind()));
       }
     }
     return new ConfigTaggedUnionType<>(sections);

@@ -23,7 +23,8 @@ public record MigrationSettings(
           .optional(
               "host",
               HostSettings.SHAPE,
-              "the destination, if it is not listed under hosts; used only by the migration")
+              "the destination host, if it is not listed under 'hosts'; used only by the"
+                  + " migration")
           .optional(
               "address", ConfigScalarTypes.TEXT, "the destination as given on the command line");
 
@@ -42,7 +43,7 @@ public record MigrationSettings(
     if (policy.has("migration")
         && (policy.list("volumes", VolumeSelector.class).size() != 1
             || policy.list("copies", ConfigValues.class).size() != 1)) {
-      policy.addError("migration", "needs one entry under volumes and one under copies");
+      policy.addError("migration", "needs one entry under 'volumes' and one under 'copies'");
     }
   }
 }

@@ -58,7 +58,7 @@ public final class RetentionConfigSection {
               "keep",
               ConfigScalarTypes.oneOf(RetentionPolicy.Pick.class),
               "newest",
-              "which snapshot of an hour, day, week … is kept")
+              "which snapshot to keep when a period (hour, day, week, etc.) has several")
           .withCheck(RetentionConfigSection::check);
 
   /// A description of the defaults.
@@ -103,7 +103,7 @@ public final class RetentionConfigSection {
     for (var key : tooHigh) {
       values.addError(
           values.has(key) ? key : "limit",
-          "%s keeps %d, but the snapshot limit is %d; raise the limit"
+          "retention rule '%s' keeps %d snapshots, but the snapshot limit is %d; raise the limit"
               .formatted(key, count.applyAsInt(key), limit));
     }
     int total = RULES.stream().mapToInt(count).sum();

@@ -65,7 +65,7 @@ public record SnapshotCopySettings(
               "maximumAge",
               ConfigScalarTypes.duration("10m", "3650d"),
               "2d",
-              "the age of the newest copy that triggers an alert");
+              "raise an alert when the newest copy is older than this");
 
   static String id(String policy, String host) {
     return policy + ON + host.toLowerCase(Locale.ROOT).replace('+', '_');

@@ -23,13 +23,16 @@ public record SnapshotSettings(
               "kind",
               ConfigScalarTypes.oneOf(Kind.class),
               "auto",
-              "thin, classic, or auto to choose by volume type")
+              "the snapshot type: 'thin', 'classic', or 'auto' to choose by volume type")
           .optional(
               "store",
               ConfigScalarTypes.AMOUNT,
-              "the size of a classic snapshot's store (default: based on the measured"
-                  + " change rate)")
-          .optional("storeMaximum", ConfigScalarTypes.AMOUNT, "the maximum store size")
+              "the size of a classic snapshot's copy-on-write space (default: based on the"
+                  + " measured change rate)")
+          .optional(
+              "storeMaximum",
+              ConfigScalarTypes.AMOUNT,
+              "the maximum copy-on-write space of a classic snapshot")
           .withDefault(
               "perOrigin",
               ConfigScalarTypes.integer(1, 64),

@@ -19,12 +19,13 @@ public record TrashSettings(Duration thin, Duration classic) {
               "thin",
               ConfigScalarTypes.duration("0s", "365d"),
               "1d",
-              "the retention of thin snapshots")
+              "the retention of thin snapshots in the trash")
           .withDefault(
               "classic",
               ConfigScalarTypes.duration("0s", "365d"),
               "10m",
-              "the retention of classic snapshots, which slow writes to their origin until purged");
+              "the retention of classic snapshots in the trash; they slow writes to their"
+                  + " origin volume until purged");
 
   /// The defaults.
   public static TrashSettings defaults() {

@@ -90,7 +90,7 @@ public final class ConfigSection<T> implements ConfigValueType<T> {
           key, scalar, scalar.parser().parse(text.replace("'", "")), text, description);
     } catch (InvalidConfigValueException wrong) {
       throw new AssertionError(
-          "the default of %s, %s, %s".formatted(key, text, wrong.message()), wrong);
+          "invalid default for key %s: '%s' %s".formatted(key, text, wrong.message()), wrong);
     }
   }
 

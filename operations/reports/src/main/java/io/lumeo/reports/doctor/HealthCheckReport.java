@@ -49,7 +49,9 @@ public record HealthCheckReport(
         others.add(
             problem.withRemedies(
                 List.of(
-                    manual("A Lumeo growth rule applies, but no running agent was detected."),
+                    manual(
+                        "An auto-extend rule is configured, but no running agent was"
+                            + " detected to apply it."),
                     manual("Start the lumeo-agent service."),
                     inspect("systemctl status lumeo-agent"))));
       }

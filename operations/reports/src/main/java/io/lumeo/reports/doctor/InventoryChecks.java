@@ -103,7 +103,8 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
           List.of(
               advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
               manual(
-                  "Resume the clone's unfinished plan; a running agent does this automatically.")));
+                  "Resume the unfinished plan that created the clone; a running agent does"
+                      + " this automatically.")));
     }
   }
 

@@ -204,7 +204,8 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     return switch (stage) {
       case CHECKING -> "checking both pools";
       case CATCHING_UP -> "catching up while the volume is in use";
-      case STOPPING_WRITER -> "running the command that stops the writer";
+      case STOPPING_WRITER ->
+          "running the command that stops the application writing to the volume";
       case AWAITING_WRITER -> "waiting until the volume is unused";
       case FENCING -> "renaming the old volume to prevent further writes";
       case TRANSFERRING -> "transferring the final changes";

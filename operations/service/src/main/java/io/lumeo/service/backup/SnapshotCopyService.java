@@ -187,7 +187,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
     if (!named.snapshot().isSnapshot()) {
       context.warn(
-          "snapshot %s was created and kept; copy that snapshot to resume"
+          "snapshot %s was created and kept; to resume the transfer, copy that snapshot"
               .formatted(source.name()));
     }
   }

@@ -64,7 +64,7 @@ record PolicyImpactAnalyzer(String host, Optional<Configuration> configuration) 
         || !restoresSelection(paths, policy, renamed, after)) {
       return RemedyAction.SHOW_POLICY
           .of(policy.id())
-          .withInstruction("update its volumes in the configuration: {command}")
+          .withInstruction("update the policy's volumes in the configuration: {command}")
           .withOptions(options(List.of()));
     }
     return RemedyAction.EDIT_POLICY

@@ -157,7 +157,7 @@ public record RunningServerInfo(
   /// @throws IOException if no server or a different one responds
   void requireAlive(Duration limit) throws IOException {
     if (!PoolServerClient.health(rest(), limit).instance().equals(instance)) {
-      throw new IOException("a different server is listening on its port");
+      throw new IOException("a different server is listening on the pool server's port");
     }
   }
 

@@ -109,8 +109,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     cluster
         .context()
         .confirm(
-            ("data stored only on %s will be left out, and volumes may silently revert to"
-                    + " older data")
+            ("data stored only on %s will be left out of the restore, and volumes may"
+                    + " silently revert to older data")
                 .formatted(names));
     cluster.change(
         "cluster.restore",

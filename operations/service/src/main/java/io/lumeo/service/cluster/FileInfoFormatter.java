@@ -27,11 +27,12 @@ public final class FileInfoFormatter {
     if (erasureCoding == null) {
       return text;
     }
-    return "%s, then %d+%d".formatted(text, erasureCoding.data(), erasureCoding.parity())
+    return "%s, then erasure-coded %d+%d"
+            .formatted(text, erasureCoding.data(), erasureCoding.parity())
         + (erasureCoding.after().isZero() ? "" : " after " + time(erasureCoding.after()))
         + (erasureCoding.minFileBytes() == 0
             ? ""
-            : " from " + HumanFormat.flooredBytes(erasureCoding.minFileBytes()));
+            : " for files of at least " + HumanFormat.flooredBytes(erasureCoding.minFileBytes()));
   }
 
   public static String time(Duration keep) {

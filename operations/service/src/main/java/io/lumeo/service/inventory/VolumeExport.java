@@ -75,7 +75,7 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
     var reason = target.missingAddressReason();
     if (reason.isPresent()) {
       return new StorageSystemException.Unreachable(
-          "%s has no address: %s".formatted(name, reason.get()));
+          "volume %s has no address that clients can connect to: %s".formatted(name, reason.get()));
     }
     var remedy =
         names

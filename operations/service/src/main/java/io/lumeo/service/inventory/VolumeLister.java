@@ -191,7 +191,8 @@ public final class VolumeLister {
     try {
       counts.putAll(count(target, names.inventory(), one));
     } catch (StorageSystemException failure) {
-      context.warn("cannot compute exclusive space: " + failure.getMessage());
+      context.warn(
+          "cannot compute the space used exclusively by each volume: " + failure.getMessage());
     }
     var row = rows(names, one, counts).getFirst();
     var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
@@ -294,7 +295,9 @@ public final class VolumeLister {
     try {
       target.saveCounts(pool.uuid(), counts);
     } catch (IOException failure) {
-      context.warn("cannot cache the exclusive space for later listings: " + failure.getMessage());
+      context.warn(
+          "cannot cache the volumes' exclusive space usage for later listings: "
+              + failure.getMessage());
     }
   }
 

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 /// prompt: the configuration lists the pool, and inspections run unattended.
 ///
 /// @param pool the pool directory
-record ForeignPoolWarningInspector(Path pool, VolumeFileSystemInspector inspector, Consumer<String> warn)
+record ForeignPoolWarningInspector(
+    Path pool, VolumeFileSystemInspector inspector, Consumer<String> warn)
     implements VolumeFileSystemInspector {
   /// Creates an inspector that warns in the log. Logging is initialized lazily.
   ForeignPoolWarningInspector(Path pool, VolumeFileSystemInspector inspector) {

@@ -189,7 +189,7 @@ public final class HostResolver {
     var same = hosts.stream().filter(host -> host.matchesDetected(found.get())).findFirst();
     throw new StorageException.NotFound(
         same.isPresent()
-            ? "%s is named '%2$s' in %3$s; use %2$s: instead of %1$s:"
+            ? "system %s is named '%2$s' in %3$s; use %2$s: instead of %1$s:"
                 .formatted(name, same.get().name(), file)
             : ("%s was detected on this host, but policies apply only to configured"
                     + " systems; add '%s' to 'hosts' in %s")

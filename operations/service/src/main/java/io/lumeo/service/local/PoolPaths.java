@@ -27,8 +27,8 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
     }
     if (files.isCatalogVolatile()) {
       throw new StorageException.InvalidArgument(
-          ("cannot store the catalog next to %s because it would be lost on reboot; specify"
-                  + " --catalog FILE")
+          ("cannot store the volume catalog next to %s because the catalog would be lost on"
+                  + " reboot; specify --catalog FILE")
               .formatted(metadata));
     }
     return files;

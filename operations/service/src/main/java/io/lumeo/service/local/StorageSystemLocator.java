@@ -44,7 +44,7 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     }
     if (BucketUrl.hasScheme(system)) {
       throw new StorageSystemException.Unsupported(
-          "a bucket contains only backups",
+          "this command does not support buckets: a bucket contains only backups",
           RemedyAction.LIST_BACKUPS
               .of(BucketUrl.parse(system))
               .withInstruction(

@@ -281,7 +281,8 @@ public final class ForecastService implements AutoCloseable {
           RemedyAction.SERVE_POOL
               .of()
               .withInstruction(
-                  "run the agent, or '{command}' with the pool's directory, for a day or two"));
+                  "collect samples for a day or two: run the agent, or '{command}' with"
+                      + " the pool's directory"));
     }
     return measured;
   }

@@ -59,7 +59,8 @@ record GatewayDirectory(Path directory) {
       if (trusted.foreignOwner().isPresent()
           && !client.serverUser().equals(Optional.of(trusted.owner()))) {
         throw new StorageException.Denied(
-            "%s is served by a user other than the owner of its directory".formatted(socket()));
+            "socket %s is served by a user who does not own the gateway directory"
+                .formatted(socket()));
       }
       var written = new AtomicBoolean();
       client.extents(

@@ -154,7 +154,8 @@ public record MountService(LocalServiceContext context) {
   private void confirmForeign(Path directory, VolumeMounter.MountRequest request, String owner)
       throws IOException {
     var warning =
-        "the pool in %s belongs to user %s, who will control what the kernel reads from '%s'"
+        ("the pool in %s belongs to user %s, who could feed malicious data to the kernel"
+                + " while '%s' is mounted")
             .formatted(directory, owner, request.displayName());
     if (!context.requester().prompts()) {
       context.warn(warning);

@@ -61,7 +61,7 @@ final class PolicyFormatter {
 
   /// `30 4 * * 0 UTC, 1 sentinels`.
   static String verification(SnapshotVerificationSettings settings) {
-    return "%s %s, %d sentinels%s"
+    return "%s %s, %d required files%s"
         .formatted(
             settings.timetable().schedule(),
             settings.timetable().zone(),

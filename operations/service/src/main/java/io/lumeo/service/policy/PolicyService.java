@@ -310,7 +310,8 @@ public record PolicyService(ServiceContext context) {
         policy.before().isEmpty() && policy.after().isEmpty() && policy.copies().isEmpty();
     if (!isPlain) {
       throw new StorageException.Denied(
-          "policy '%s' has hooks or copies, so only an administrator can change its volumes"
+          ("policy '%s' runs hook commands or replicates snapshots, so only an"
+                  + " administrator can change its volumes")
               .formatted(policy.id()));
     }
   }

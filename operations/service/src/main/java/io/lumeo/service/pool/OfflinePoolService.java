@@ -140,9 +140,10 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
     if (check.isClean() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
-            ("the metadata is consistent, so --root and --meta-size require --into; to redo"
-                    + " a repair when nothing was written since, first move %1$s.damaged to %1$s and"
-                    + " %1$s.damaged.catalog to %2$s")
+            ("the metadata is consistent and will not be repaired in place, so --root and"
+                    + " --meta-size require --into; to redo an earlier repair (only if nothing was"
+                    + " written since), first move %1$s.damaged to %1$s and %1$s.damaged.catalog to"
+                    + " %2$s")
                 .formatted(pool.files().metadata(), pool.files().catalog()));
       }
       return new PoolRepairResult(check, null);
@@ -152,7 +153,7 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
         rebuild(
             target,
             "repair",
-            "the metadata will be replaced by its recoverable parts",
+            "the pool metadata will be replaced by the parts of it that can be recovered",
             (recovery, progress) -> recovery.repair(root, dataBlockBytes, progress)));
   }
 
@@ -217,7 +218,8 @@ public record OfflinePoolService(LocalServiceContext context, PoolLocation pool)
       if (Files.exists(into)) {
         // Btrfs, RAID members and damaged metadata also begin with zeroes.
         context.confirm(
-            "%s will be overwritten, and only its first 4 KiB are known to be blank"
+            ("%s will be overwritten and may contain data: only its first 4 KiB are known"
+                    + " to be blank")
                 .formatted(into));
       }
       return install.run();

@@ -110,6 +110,6 @@ public record RegisteredStorageSystem(
 
   private StorageException notPolled() {
     return new StorageException.Failed(
-        "%s has not been polled yet; try again in a moment".formatted(name()));
+        "system %s has not been polled yet; try again in a moment".formatted(name()));
   }
 }

@@ -82,7 +82,8 @@ public final class StorageSystemRegistry {
     var member = member(name);
     if (!isServed(member)) {
       throw new StorageException.NotFound(
-          "%s does not have this resource; it exists only for the served pool, systems/%s"
+          ("this API resource is not available for system %s; it exists only for the served"
+                  + " pool, at systems/%s")
               .formatted(member.name(), RemoteDriverMessages.OWN));
     }
     return member;
@@ -157,7 +158,10 @@ public final class StorageSystemRegistry {
       }
     } catch (IOException e) {
       // The request must succeed even on a full disk; listings keep the older value.
-      LOG.log(System.Logger.Level.WARNING, "cannot cache the exclusive space: {0}", e.toString());
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot cache the exclusive space usage of volumes: {0}",
+          e.toString());
     }
   }
 

@@ -60,8 +60,8 @@ public record VolumeLookup(StorageAddress address, Kind kind) {
     var word = address.path().substring(at + 1);
     if (!prompts && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
       throw new StorageSystemException.NotFound(
-          ("snapshot %s does not exist, and selecting by time requires a confirmation"
-                  + " prompt; did you mean %s?")
+          ("snapshot %s does not exist, and this command needs an exact name rather than a"
+                  + " time; did you mean %s?")
               .formatted(address.quoted(), names.address(found).quoted()));
     }
   }

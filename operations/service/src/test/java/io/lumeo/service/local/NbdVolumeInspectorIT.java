@@ -25,7 +25,8 @@ class NbdVolumeInspectorIT {
   @Test
   void warnsBeforeMountingAnotherUsersPool(@TempDir Path pool) throws Exception {
     var warnings = new ArrayList<String>();
-    var inspector = new ForeignPoolWarningInspector(pool, VolumeFileSystemInspector.NONE, warnings::add);
+    var inspector =
+        new ForeignPoolWarningInspector(pool, VolumeFileSystemInspector.NONE, warnings::add);
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
       assertThatThrownBy(

@@ -153,7 +153,8 @@ final class AwsEnvironmentConfig {
       // Rejected below with the same message.
     }
     throw new InvalidArgument(
-        "AWS_ENDPOINT_URL is invalid; expected https://HOST[:PORT] without a key, bucket or path");
+        "AWS_ENDPOINT_URL is invalid; expected https://HOST[:PORT] without credentials, a"
+            + " bucket or a path");
   }
 
   private Region region() throws InvalidArgument {

@@ -316,8 +316,8 @@ public final class BackupRepository {
 
   private Refused unknownReferences(String id, String reason) {
     return new Refused(
-        ("nothing was deleted because the chunks of backup %s cannot be determined: %s; or"
-                + " delete that backup too, with --now")
+        ("nothing was deleted because the chunks of backup %s cannot be determined: %s;"
+                + " alternatively, delete that backup too, with --now")
             .formatted(id, reason));
   }
 

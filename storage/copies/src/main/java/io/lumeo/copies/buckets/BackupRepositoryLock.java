@@ -132,8 +132,8 @@ final class BackupRepositoryLock implements AutoCloseable {
 
   private Busy busy(ObjectSummary other) {
     return new Busy(
-        ("a %s is running in %s (last active at %s); retry when it has finished, or %d"
-                + " minutes after its last activity if it was killed")
+        ("a %s is running in %s (last active at %s); retry when it has finished; if it was"
+                + " killed, its lock expires %d minutes after its last activity")
             .formatted(
                 isDeleteLock(other) ? "deletion" : "backup",
                 store.name(),
@@ -143,8 +143,8 @@ final class BackupRepositoryLock implements AutoCloseable {
 
   private Busy lockLost() {
     return new Busy(
-        ("this command lost its lock in %s, which happens after a stall of %d minutes; run"
-                + " it again")
+        ("this command lost its lock in %s (a lock expires after %d minutes without"
+                + " activity); run it again")
             .formatted(store.name(), STALE_AFTER.toMinutes()));
   }
 }

@@ -24,9 +24,9 @@ public record BucketUrl(String bucket, String prefix) {
     var parts = PATTERN.matcher(text);
     if (!parts.matches()) {
       throw new InvalidArgument(
-          "invalid bucket URL: expected s3://BUCKET/PREFIX, where BUCKET has 3 to 63"
-              + " characters of a-z 0-9 . - and PREFIX has letters, digits and _ . = + - between"
-              + " slashes; set keys and endpoint in the AWS_* variables");
+          "invalid bucket URL: expected s3://BUCKET/PREFIX; BUCKET must have 3 to 63"
+              + " characters from [a-z0-9.-]; PREFIX may contain slashes, letters, digits and"
+              + " [_.=+-]; set keys and endpoint in the AWS_* variables");
     }
     var path = parts.group(2);
     return new BucketUrl(parts.group(1), path.isEmpty() ? "" : path.substring(1) + "/");

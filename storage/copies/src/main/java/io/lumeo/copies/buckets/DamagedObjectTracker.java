@@ -59,7 +59,7 @@ record DamagedObjectTracker(ObjectStore store, String prefix) {
     } catch (StorageSystemException failure) {
       return new Damaged(
           ("%s/%s %s; to let the next backup repair it, remove that object or verify with"
-                  + " write access; the damage could not be recorded: %s")
+                  + " write access to the bucket (the damage could not be recorded: %s)")
               .formatted(store.name(), key, problem, failure.getMessage()),
           failure);
     }

@@ -57,7 +57,8 @@ public final class DirectoryBackupRepository {
     var bytes =
         store
             .get(DIRECTORIES + name, DirectoryBackupIndex.MAX_BYTES)
-            .orElseThrow(() -> new NotFound("%s has no %s".formatted(store.name(), name)));
+            .orElseThrow(
+                () -> new NotFound("%s has no backup named %s".formatted(store.name(), name)));
     return DirectoryBackupIndex.decode(bytes).orElseThrow(() -> damaged(DIRECTORIES + name));
   }
 
@@ -210,7 +211,9 @@ public final class DirectoryBackupRepository {
       var index = new DirectoryBackupIndex(files).encode();
       if (index.length > DirectoryBackupIndex.MAX_BYTES) {
         throw new StorageSystemException.Unsupported(
-            "%s has too many pieces for a bucket; back up to a directory instead".formatted(name));
+            ("backup %s has too many chunks to be stored in a bucket; back up to a"
+                    + " directory instead")
+                .formatted(name));
       }
       lock.renew();
       store.put(DIRECTORIES + name, index);

@@ -185,7 +185,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         return objects;
       }
       if (page.nextContinuationToken() == null) {
-        throw invalidListing("it has neither an end nor a continuation token");
+        throw invalidListing("it is not marked as complete, but has no continuation token");
       }
       request.continuationToken(page.nextContinuationToken());
     }
@@ -236,7 +236,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     try {
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has MD5", e);
+      throw new AssertionError("MD5 is not available in this JDK", e);
     }
   }
 
@@ -324,7 +324,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
           new Denied(message + "check AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL");
       case "SignatureDoesNotMatch" -> new Denied(message + "check AWS_SECRET_ACCESS_KEY");
       case "ExpiredToken", "InvalidToken" ->
-          new Denied(message + "renew AWS_SESSION_TOKEN and its key");
+          new Denied(message + "renew AWS_SESSION_TOKEN and its access key");
       case "RequestTimeTooSkewed" -> new Denied(message + "correct this machine's clock");
       case "AccessDenied" ->
           new Denied(message + "use a key that has this permission for the prefix");

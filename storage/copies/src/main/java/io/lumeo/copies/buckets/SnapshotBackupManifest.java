@@ -51,8 +51,9 @@ public record SnapshotBackupManifest(
         "its size is not valid");
     require(
         sectorBytes >= UnitFormat.SECTOR_BYTES && Integer.bitCount(sectorBytes) == 1,
-        "its size is not valid");
-    require(dataBytes >= 0 && dataBytes <= sizeBytes, "its data exceeds its size");
+        "its sector size is not valid");
+    require(
+        dataBytes >= 0 && dataBytes <= sizeBytes, "its amount of data exceeds the snapshot's size");
     require(chunks >= 0 && chunks <= ChunkIndexCodec.MAX_CHUNKS, "it has too many chunks");
     require(BackupRepository.CHECKSUM.matcher(index).matches(), "its index checksum is not valid");
   }

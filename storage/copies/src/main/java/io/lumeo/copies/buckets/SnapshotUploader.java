@@ -146,8 +146,8 @@ public final class SnapshotUploader {
     var toRead = BackupChunk.blocksOf(VolumeRange.normalize(mapped, snapshot.sizeBytes()));
     if (toRead.size() > ChunkIndexCodec.MAX_CHUNKS) {
       throw new Refused(
-          ("%s is too large for a bucket: it has data in more than %d slots of 4 MiB; copy"
-                  + " it to a pool")
+          ("%s is too large for a bucket: it has data in more than %d regions of 4 MiB;"
+                  + " copy it to a pool instead")
               .formatted(inventory.nameOf(snapshot), ChunkIndexCodec.MAX_CHUNKS));
     }
     var base = base();

@@ -41,7 +41,9 @@ public final class BlockDeviceRangeChannel implements VolumeRangeChannel {
       throws StorageSystemException.Refused {
     if (writable && !VolumeTags.isIncompleteCopy(tags)) {
       throw new StorageSystemException.Refused(
-          "cannot write to '%s': it is not an incomplete copy".formatted(volume));
+          ("cannot write to '%s': direct writes are allowed only while a volume receives a"
+                  + " copy, and it is not an incomplete copy")
+              .formatted(volume));
     }
   }
 

@@ -110,7 +110,8 @@ public final class CloneBasedInspector {
             .findFirst()
             .orElseThrow(() ->
                 new StorageSystemException.NotFound(
-                    "the clone of inspection %s no longer exists".formatted(inspection)));
+                    "the temporary clone for snapshot inspection %s no longer exists"
+                        .formatted(inspection)));
     try {
       return viewer.inspectClone(inspection, clone, sized, progress);
     } finally {

@@ -24,7 +24,7 @@ public final class PaddedDigest {
     try {
       digest = (MessageDigest) LEADING_PAD_DIGEST.clone();
     } catch (CloneNotSupportedException e) {
-      throw new AssertionError("the JDK's SHA-256 is cloneable", e);
+      throw new AssertionError("this JDK's SHA-256 digest cannot be cloned", e);
     }
   }
 

@@ -448,8 +448,8 @@ public final class RemedyAdvisor {
     if (fits * unit < currentBytes + neededBytes) {
       advice.add(
           Remedy.manual(
-              "No larger size is possible now, and usage will stay near or above the"
-                  + " threshold. Also free or add space."));
+              "The suggested extension is the largest possible now, but usage will stay"
+                  + " near or above the threshold. Also free or add space."));
     }
     return List.copyOf(advice);
   }

@@ -99,7 +99,8 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
     var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
       throw new StorageSystemException.Refused(
-          "several volumes named %s have copies here; specify the copy itself, such as %s"
+          ("several volumes named %s have copies here; specify the copy by its own name,"
+                  + " such as %s")
               .formatted(HumanFormat.sanitize(volume), names.address(copies.getLast()).quoted()));
     }
     return copies.stream();
@@ -172,7 +173,9 @@ public record SnapshotSelector(VolumeNameResolver names, ZonedDateTime now) {
       }
       if (isPastEnd && date.isBefore(cutoff)) {
         throw new StorageSystemException.Refused(
-            "the selection is ambiguous, because %s is dated before an older snapshot; check the clock, and select the snapshot by name"
+            ("the selection is ambiguous, because %s is dated before an older snapshot (the"
+                    + " timestamps are out of order); check the clock, and select the snapshot by"
+                    + " name")
                 .formatted(names.address(snapshot).quoted()));
       }
       isPastEnd = !date.isBefore(cutoff);

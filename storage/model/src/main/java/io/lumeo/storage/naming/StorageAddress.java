@@ -41,7 +41,7 @@ public record StorageAddress(String system, String path) {
       return Optional.of("only ssh:// and s3:// URLs can name a system");
     }
     if (system.startsWith("-")) {
-      return Optional.of("a system cannot begin with '-'");
+      return Optional.of("a system name cannot begin with '-'");
     }
     if (path.isEmpty()) {
       return system.isEmpty() ? Optional.of("it is empty") : Optional.empty();

@@ -231,7 +231,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   public static void checkSize(long bytes) throws InvalidArgument {
     if (bytes <= 0 || bytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
-          "a volume cannot have %d bytes; specify a positive multiple of 512".formatted(bytes));
+          "invalid volume size of %d bytes; specify a positive multiple of 512".formatted(bytes));
     }
   }
 
@@ -267,8 +267,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       return Optional.empty();
     }
     checkSize(change.sizeBytes());
-    require("'%s' has %d bytes", name, currentBytes)
-        .expect("'%s' has %s instead of %s", name, to, from);
+    require("'%s' has a size of %d bytes", name, currentBytes)
+        .expect("'%s' has a new size of %s (previously %s)", name, to, from);
     return Optional.of("extend '%s' to %s".formatted(name, to));
   }
 
@@ -285,7 +285,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (snapshotBytes != volumeBytes) {
       note("the size of '%s' will change to %s", name, HumanFormat.bytes(snapshotBytes));
     }
-    expect("'%s' has the content of '%s'", name, snapshot);
+    expect("'%s' has the content of snapshot '%s' after the rollback", name, snapshot);
     return "roll '%s' back to '%s'".formatted(name, snapshot);
   }
 
@@ -334,7 +334,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var base = change.base() == null ? null : volume(change.base());
     if (base != null && !base.isSnapshot() && VolumeTags.copySourceIn(base.tags()).isEmpty()) {
       throw new Refused(
-          "cannot use '%s' as a base: it is not a complete copy of a snapshot"
+          ("cannot use '%s' as a base for an incremental copy: it is not a complete copy of"
+                  + " a snapshot")
               .formatted(displayName(base.name())));
     }
     var tags = newTags(change.tags());

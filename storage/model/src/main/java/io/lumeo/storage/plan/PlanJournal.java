@@ -61,8 +61,8 @@ public final class PlanJournal<S> {
       }
     } catch (IOException e) {
       throw new CommandFailed(
-          ("the journal in %s cannot be written, so nothing is changed: %s; free space on"
-                  + " its file system or repair the disk")
+          ("the plan journal in %s cannot be written, so nothing is changed: %s; free space"
+                  + " on its file system or repair the disk")
               .formatted(dir, e.getMessage()),
           e);
     }
@@ -133,7 +133,7 @@ public final class PlanJournal<S> {
 
   private CommandFailed unreadable(IOException e) {
     return new CommandFailed(
-        "the journal in %s cannot be read: %s".formatted(dir, e.getMessage()), e);
+        "the plan journal in %s cannot be read: %s".formatted(dir, e.getMessage()), e);
   }
 
   private static List<String> names(TrustedDirectory directory) throws IOException {

@@ -39,7 +39,7 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
               naming.storedName(),
               naming.tags()));
       return plan.expect("'%s' is in the trash until %s", name, until)
-          .expect("no space is freed before it is purged");
+          .expect("no space is freed before it is purged from the trash");
     }
     if (VolumeTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
       return plan.note("'%s' is already in the trash", name);
@@ -129,7 +129,8 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
         VolumeTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->
                 new Refused(
-                    "the trash expiry of '%s' is unknown; restore it, then trash it again"
+                    ("the trash expiry of '%s' is unknown; restore it, then move it to the"
+                            + " trash again")
                         .formatted(name)));
     if (plan.id().timestamp().isBefore(until)) {
       throw new Refused(

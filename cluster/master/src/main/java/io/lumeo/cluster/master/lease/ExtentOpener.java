@@ -184,7 +184,7 @@ public final class ExtentOpener {
             LOG.log(
                 Level.WARNING,
                 () ->
-                    "extent %d continues with replicas %s (previously %s)"
+                    "writes to extent %d continue with the replicas on %s (previously on %s)"
                         .formatted(extent.pid(), current, extent.current()));
           }
           return state
@@ -218,8 +218,8 @@ public final class ExtentOpener {
   /// Delays the reply, so that a gateway that retries immediately does not flood the log.
   private CompletableFuture<ExtentMapEntry> failBusyAfterDelay(SlotKey key, ExtentMetadata extent) {
     var message =
-        ("extent %d needs %d of its replicas on %s; writes wait until those datanodes are"
-                + " back or replaced")
+        ("extent %d needs %d of its replicas on %s to be available; writes wait until those"
+                + " datanodes are back or replaced")
             .formatted(extent.pid(), minReplicas(key), String.join(", ", extent.located()));
     return term.sleep(term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> ClusterException.failure(Code.BUSY, message));

@@ -114,7 +114,8 @@ public final class LeaseManager {
         ? attach(volume, holder.lease())
         : ClusterException.failure(
             Code.STALE,
-            "gateway %s has since reattached %s".formatted(gateway.node(), volume.name()));
+            "this request is out of date: gateway %s has since reattached volume %s"
+                .formatted(gateway.node(), volume.name()));
   }
 
   private CompletableFuture<MasterRequest.VolumeAttachment> grant(
@@ -166,7 +167,7 @@ public final class LeaseManager {
         .filter(down -> !down.isEmpty())
         .findFirst()
         .map(down ->
-            "volume %s was being written on %s, which is down; start it, or see: %s"
+            "volume %s was being written on %s, which is down; start that datanode, or see: %s"
                 .formatted(
                     volume.name(),
                     String.join(" and ", down),

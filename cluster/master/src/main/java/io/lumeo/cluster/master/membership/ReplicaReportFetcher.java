@@ -132,7 +132,7 @@ final class ReplicaReportFetcher {
     if (!reports.status().node().equals(node)) {
       return ClusterException.failure(
           Code.INVALID,
-          "%s is the address of datanode %s"
+          "the request reached the wrong node: %s is the address of datanode %s"
               .formatted(lastStatus.address(), reports.status().node()));
     }
     if (request.sinceVersion() == 0 && request.afterPid() == 0) {

@@ -97,7 +97,8 @@ public final class ErasureCodingScheduler {
     for (var due : page.commands().entrySet()) {
       if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {
         currentPassReasons.add(
-            "replicas differ although their checksums are valid; repair their files with '%s'"
+            ("replicas differ although their checksums are valid; repair the affected files"
+                    + " with '%s'")
                 .formatted(RemedyAction.VERIFY_FILES.of().command()));
         continue;
       }

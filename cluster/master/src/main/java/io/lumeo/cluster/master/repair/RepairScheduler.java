@@ -32,7 +32,7 @@ public final class RepairScheduler {
   private static final int MAX_COPIES_PER_TARGET = 4;
   private static final int MAX_EXTENTS = 256;
   private static final int PAGE_SIZE = 256;
-  private static final String QUEUED = "queued behind other copies";
+  private static final String QUEUED = "waiting for other replicas to be copied first";
 
   private final LeaderTermContext term;
   private final ClusterState state;
@@ -149,7 +149,8 @@ public final class RepairScheduler {
     var target = chooseTarget(extent, avoid);
     if (target instanceof PlacementResult.None && flapping.isPresent()) {
       return Optional.of(
-          "datanode %s keeps falling behind; check its disks and its connection to the gateways"
+          ("datanode %s keeps falling behind on writes; check its disks and its connection"
+                  + " to the gateways")
               .formatted(flapping.get()));
     }
     if (target instanceof PlacementResult.None && backoff != null) {
@@ -186,7 +187,8 @@ public final class RepairScheduler {
     var stripe = state.stripes().ofFragment(extent.pid()).orElse(null);
     if (stripe == null) {
       return Optional.of(
-          "no current replica is up; start datanode " + String.join(" or ", extent.current()));
+          "no up-to-date replica is available; start datanode "
+              + String.join(" or ", extent.current()));
     }
     long responsive =
         stripe.fragments().stream()

@@ -246,7 +246,7 @@ public final class ReplicaRepairer {
     var reason =
         !check.nodes(ReplicaHealthCheck.ReplicaHealth.LOST).isEmpty()
             ? "the replica on %s is missing and no other replica is responding; bring"
-                + " back its disk or another replica"
+                + " that datanode's disk or another replica back online"
             : "datanode %s has not reported the health of its replica";
     return ClusterException.failure(Code.BUSY, reason.formatted(nodes));
   }

@@ -71,7 +71,8 @@ public final class VolumeSalvageService {
                 ? ClusterFutures.done()
                 : ClusterException.failure(
                     Code.REFUSED,
-                    "cannot salvage extent %d: it may have a replica on %s"
+                    ("cannot salvage extent %d because it may not be lost: it may have a"
+                            + " replica on %s")
                         .formatted(extent.pid(), String.join(" or ", upNodes(extent))),
                     RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }

@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The leader role that restores the masters' state from a backup. It lists every datanode's
-/// replicas, [reconciles][io.lumeo.cluster.metadata.MasterRestoreReconciler] them with the backup, and loads the result
-/// through the log. Until then the state is empty and nothing is served or deleted, so a new leader
-/// simply starts over.
+/// replicas, [reconciles][io.lumeo.cluster.metadata.MasterRestoreReconciler] them with the backup,
+/// and loads the result through the log. Until then the state is empty and nothing is served or
+/// deleted, so a new leader simply starts over.
 public final class RestoreLeaderRole implements LeaderRole {
   private static final Logger LOG = System.getLogger(RestoreLeaderRole.class.getName());
 

@@ -74,7 +74,9 @@ final class FileSegmentChangeHandler {
     var copy = validateSpan(change.written());
     if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
       throw new ClusterException(
-          Code.DAMAGED, "a span of segment %d differs from its copy".formatted(change.segment()));
+          Code.DAMAGED,
+          "cannot move file data out of segment %d: the data differs from its new copy"
+              .formatted(change.segment()));
     }
     files.move(span, copy.segment, copy.offset);
     copy.segment.writtenAt = at;

@@ -38,11 +38,13 @@ public final class ReplicaCommandHandler {
     var node = tables.node(command.node());
     if (extent.generation == 0) {
       throw new ClusterException(
-          Code.REFUSED, "extent " + extent.pid + " was never opened, so there is nothing to copy");
+          Code.REFUSED,
+          "extent " + extent.pid + " was never opened for writing, so there is nothing to copy");
     }
     if (extent.isCurrentOn(node)) {
       throw new ClusterException(
-          Code.STALE, "extent " + extent.pid + " is already current on " + node.id());
+          Code.STALE,
+          "extent " + extent.pid + " already has an up-to-date replica on datanode " + node.id());
     }
     if (extent.replicaIndex(node) < 0) {
       if (!tables.satisfiesAntiAffinity(node, extent)) {
@@ -84,7 +86,10 @@ public final class ReplicaCommandHandler {
     requireQuiescent(extent);
     if (extent.generation == 0) {
       throw new ClusterException(
-          Code.REFUSED, "extent " + extent.pid + " was never opened, so no replica is current");
+          Code.REFUSED,
+          "extent "
+              + extent.pid
+              + " was never opened for writing, so it has no up-to-date replica");
     }
     tables.updateVersioned(extent, () -> extent.setFlags(node, PackedReplicaState.CURRENT, true));
     return extent.pid;

@@ -45,7 +45,8 @@ public final class ReplicaPlacementPolicy {
     if (tables.nodes.size() < wanted) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s cannot reserve %d replicas on %d datanodes; add datanodes or use fewer replicas"
+          ("%s cannot reserve space for %d replicas with only %d datanodes; add datanodes"
+                  + " or use fewer replicas")
               .formatted(volume, wanted, tables.nodes.size()));
     }
     var nodes = fillPlacement(extent, requirement(extent.requiredProvisioning(), false), _ -> true);
@@ -199,12 +200,13 @@ public final class ReplicaPlacementPolicy {
         Code.NO_SPACE,
         switch (provisioning) {
           case THIN ->
-              ("no space for a new extent of %s: too few datanodes have free space outside"
-                      + " the %d%% reserve; add a disk or a datanode, or delete volumes")
+              ("no space for a new extent of %s: too few datanodes have free space beyond"
+                      + " the %d%% that is kept in reserve; add a disk or a datanode, or delete"
+                      + " volumes")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case THICK ->
-              ("no space to reserve all of %s outside the %d%% reserve; use a thin volume,"
-                      + " or add a disk or a datanode")
+              ("no space to reserve all of %s, because %d%% of the capacity must stay free;"
+                      + " use a thin volume, or add a disk or a datanode")
                   .formatted(volume, DatanodeSpaceAccounting.RESERVE_PERCENT);
           case PINNED ->
               ("no space to pin all of %s in the performance tier; use a thin volume, or"

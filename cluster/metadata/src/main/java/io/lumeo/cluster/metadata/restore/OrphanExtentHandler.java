@@ -69,7 +69,8 @@ public final class OrphanExtentHandler {
     if (group.getFirst().label().branch() == ReplicaLabel.FRAGMENT) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s contains only fragments of unknown files and cannot become a volume; discard it"
+          ("orphan extent group %s contains only fragments of unknown files and cannot"
+                  + " become a volume; discard it")
               .formatted(command.orphanId()));
     }
     VolumeChangeHandler.commit(
@@ -132,8 +133,8 @@ public final class OrphanExtentHandler {
       if (orphan.nodes().equals(List.of(node.id()))) {
         throw new ClusterException(
             Code.REFUSED,
-            ("%s holds the only replica of an extent in orphan group %s; adopt or discard"
-                    + " the group first")
+            ("datanode %s holds the only replica of an extent in orphan group %s (data that"
+                    + " belongs to no volume); adopt or discard the group first")
                 .formatted(node.id(), orphan.group()));
       }
     }

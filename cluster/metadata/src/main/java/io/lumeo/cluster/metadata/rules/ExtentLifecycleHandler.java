@@ -68,7 +68,8 @@ final class ExtentLifecycleHandler {
     if (!mayBeCurrent(extent, command.current())) {
       throw new ClusterException(
           Code.STALE,
-          "%s cannot be the current replicas of extent %d; reopen the extent"
+          ("datanodes %s cannot be recorded as holding the current replicas of extent %d;"
+                  + " reopen the extent")
               .formatted(command.current(), extent.pid));
     }
     tables.updateVersioned(
@@ -85,7 +86,9 @@ final class ExtentLifecycleHandler {
   List<Long> close(ClusterMetadataCommand.CloseExtents command) throws ClusterException {
     var row = new LeaseCommandHandler(tables).requireLease(command.volume(), command.epoch());
     if (command.pids().size() != command.generations().size()) {
-      throw new ClusterException(Code.INVALID, "a generation is required for each extent to close");
+      throw new ClusterException(
+          Code.INVALID,
+          "the request must specify a generation number for each extent that it closes");
     }
     var closed = new ArrayList<Long>();
     for (int at = 0; at < command.pids().size(); at++) {
@@ -135,7 +138,8 @@ final class ExtentLifecycleHandler {
     if (slot < 0 || slot >= row.slots.length) {
       throw new ClusterException(
           Code.INVALID,
-          "%s has no slot %d; it has %d slots".formatted(row, slot, row.slots.length));
+          "%s has no slot %d in its extent table, which has %d slots"
+              .formatted(row, slot, row.slots.length));
     }
     return row;
   }

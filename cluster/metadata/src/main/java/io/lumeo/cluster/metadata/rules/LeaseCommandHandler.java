@@ -29,7 +29,10 @@ public final class LeaseCommandHandler {
     }
     if (command.resumeEpoch() != 0 && command.resumeEpoch() != row.resumableEpoch) {
       throw new ClusterException(
-          Code.LEASE_LOST, row + " has since been attached or rolled back; attach it again");
+          Code.LEASE_LOST,
+          row
+              + " has since been attached or rolled back, so the old lease cannot be"
+              + " resumed; attach it again");
     }
     requireUnused(row);
     requireFenced(row);

@@ -168,8 +168,8 @@ public final class VolumeChangeHandler {
         || options.minReplicas() < 1
         || options.minReplicas() > options.replicas()) {
       throw invalid(
-          ("volume %s cannot have %d replicas with a minimum of %d; use 1 to %d replicas"
-                  + " and a minimum between 1 and the replica count")
+          ("volume %s cannot have %d replicas with a minimum of %d required for writes; use"
+                  + " 1 to %d replicas and a minimum between 1 and the replica count")
               .formatted(change.name(), options.replicas(), options.minReplicas(), MAX_REPLICAS));
     }
     long sizeBytes = validateSize(change.name(), change.sizeBytes());
@@ -255,8 +255,8 @@ public final class VolumeChangeHandler {
     var source = requireNotTrashed(change.snapshot());
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
-          ("cannot roll back %s to %s: not a snapshot of this volume or a related volume;"
-                  + " clone it instead")
+          ("cannot roll back %s to %s, which is not a snapshot of this volume or a related"
+                  + " volume; clone it instead")
               .formatted(row, source));
     }
     if (validationMode == ValidationMode.ALL) {

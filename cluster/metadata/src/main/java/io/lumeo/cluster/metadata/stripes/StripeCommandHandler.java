@@ -83,7 +83,10 @@ public final class StripeCommandHandler {
         || command.blocks() > tables.geometry.extentBlocks()
         || tables.find(StripeTableEntry.UNFINISHED_PREFIX + row.uuid()) != null) {
       throw new ClusterException(
-          Code.STALE, row + " is not a sealed extent of that length, or is already erasure-coded");
+          Code.STALE,
+          row
+              + " cannot be erasure-coded: it is not a sealed extent of the requested"
+              + " length, or is already erasure-coded");
     }
     if (tables.accounting.upReplicas(row.slots[0]) == 0) {
       throw new ClusterException(Code.BUSY, "no replica is up; start the datanodes that are down");
@@ -159,8 +162,8 @@ public final class StripeCommandHandler {
     if (machineCount(candidates) < count) {
       throw new ClusterException(
           Code.REFUSED,
-          ("%d+%d needs %d machines with a datanode in service, but the cluster has %d; add"
-                  + " machines, or choose a rule with fewer fragments")
+          ("erasure coding %d+%d needs %d machines with a datanode in service, but the"
+                  + " cluster has %d; add machines, or choose a rule with fewer fragments")
               .formatted(command.data(), command.parity(), count, machineCount(candidates)));
     }
     long bytes =
@@ -169,8 +172,8 @@ public final class StripeCommandHandler {
     if (machineCount(candidates) < count) {
       throw new ClusterException(
           Code.NO_SPACE,
-          ("%d+%d needs %d machines with free space outside the reserve, but the cluster"
-                  + " has %d; rebalance, or add disks")
+          ("erasure coding %d+%d needs %d machines with free space beyond the reserve that"
+                  + " must stay free, but the cluster has %d; rebalance, or add disks")
               .formatted(command.data(), command.parity(), count, machineCount(candidates)));
     }
     var chosen = new ArrayList<DatanodeRow>();
