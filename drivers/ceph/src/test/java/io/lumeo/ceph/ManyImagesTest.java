@@ -128,7 +128,7 @@ class ManyImagesTest {
     assertThat(ceph.system().basicInventory().warnings())
         .singleElement()
         .asString()
-        .startsWith("1 images of rbd are assumed to have no data pool");
+        .startsWith("1 images of rbd have not been inspected yet");
     assertThat(open(host, state).system().basicInventory().warnings()).isEmpty();
     host.ran.clear();
 

@@ -287,11 +287,11 @@ class ConfigurationReaderTest {
             "18:7: policies[p].retention.dayly: unknown key; did you mean 'daily'?",
             "19:15: policies[p].retention.weekly: expected an integer from 0 to 100000 but"
                 + " found the text 'some'",
-            "20:7: policies[p].retention.minKeep: minKeep keeps 5, but the snapshot limit"
+            "20:7: policies[p].retention.minKeep: retention rule 'minKeep' keeps 5 snapshots, but the snapshot limit"
                 + " is 3; raise the limit",
-            "21:7: policies[p].retention.limit: daily keeps 7, but the snapshot limit is"
+            "21:7: policies[p].retention.limit: retention rule 'daily' keeps 7 snapshots, but the snapshot limit is"
                 + " 3; raise the limit",
-            "21:7: policies[p].retention.limit: monthly keeps 12, but the snapshot limit"
+            "21:7: policies[p].retention.limit: retention rule 'monthly' keeps 12 snapshots, but the snapshot limit"
                 + " is 3; raise the limit",
             "22:7: duplicate key 'weekly': already defined on line 19",
             "24:5: growth[g]: needs one of 'pool', 'volume', 'store'",

@@ -124,7 +124,7 @@ class RetentionPlannerTest {
             .withWithin(Duration.ofDays(3))
             .withLast(3);
     assertThat(reasons(RetentionPlanner.plan(before, byAge, NOW), "2025-09-07"))
-        .containsExactly("one of the last 3 (3)");
+        .containsExactly("one of the last 3 snapshots (number 3)");
   }
 
   /// Report 20: after a pause, all dailies were too old and went at once.

@@ -112,7 +112,7 @@ class LvmCommandsTest {
         .isEqualTo(
             """
             vg/data: 200 MiB → 240 MiB
-            vg: 10 extents (40 MiB) taken
+            vg: 10 extents (40 MiB) will be allocated
             the file system fills the volume
             vg: 10 extents (40 MiB) less free than before
             """);

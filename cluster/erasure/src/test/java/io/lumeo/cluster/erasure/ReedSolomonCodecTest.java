@@ -72,7 +72,7 @@ class ReedSolomonCodecTest {
     var fragments = encoded(2, 2, 8, ErasureEngine.java());
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(1), fragments.subMap(2, 3)))
-        .withMessage("2+1 needs 2 fragments, not [0]");
+        .withMessage("erasure code 2+1 needs 2 fragments, not the given set [0]");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(2), fragments.tailMap(3)))
         .withMessage("2+1 has no fragment 3");

@@ -32,8 +32,8 @@ class ClusterBottleneckDetectorTest {
   void aSettingIsNamedIfCallsWaitForADiskThatIsFast() {
     assertThat(details(vitals("c", 1, 9, 0, 1), vitals("d", 1, 0, 8, 1), vitals("e", 6, 0, 8, 1)))
         .containsExactly(
-            "requests on c are queued for 9 ms because of 'read_threads'",
-            "requests on d are queued for 8 ms because of 'max_concurrent_writes'");
+            "requests on c are queued for 9 ms because of the limit set by 'read_threads'",
+            "requests on d are queued for 8 ms because of the limit set by 'max_concurrent_writes'");
   }
 
   private static List<String> details(DatanodeStats... datanodes) {

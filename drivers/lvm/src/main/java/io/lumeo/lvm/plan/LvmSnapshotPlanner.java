@@ -126,7 +126,7 @@ record LvmSnapshotPlanner(LvmPlanContext context, LvmPlanBuilder builder) {
         .expect(
             "a classic snapshot %s of %s", context.qualify(naming.storedName()), origin.fullName())
         .expect(
-            "%s: %d extents (%s) taken by the snapshot for its store of changed blocks",
+            "%s: %d extents (%s) will be allocated by the snapshot for its store of changed blocks",
             context.groupName(), extents, context.formatSize(extents))
         .note(
             "while the snapshot exists, %s can be extended only when inactive; if the"

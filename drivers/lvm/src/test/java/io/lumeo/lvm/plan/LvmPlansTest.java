@@ -446,7 +446,7 @@ class LvmPlansTest {
     pool.metadataExtents = 1;
     var plan = system.plan(new Change.ExtendPoolData(pool.uuid, 9L << 30));
     assertThat(plan.expected())
-        .contains("vg: 2104 extents taken")
+        .contains("vg: 2104 extents will be allocated")
         .contains("vg: 5 more extents for the metadata and its spare, which LVM also extends");
   }
 

@@ -306,7 +306,7 @@ class HealthCheckerTest {
             host ->
                 host.poolExtendsItself(null)
                     .volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 30 * GIB)),
-            "has 40 GiB, but its volumes total 60 GiB",
+            "has a size of 40 GiB, but its volumes total 60 GiB",
             "set-auto-extend vg/pool 70 20"),
         row(
             ProblemCode.POOL_OVER_PROVISIONED,
@@ -325,7 +325,7 @@ class HealthCheckerTest {
             WARNING,
             "vg/pool",
             host -> host.groupFacts(64 * MIB),
-            "the metadata spare of volume group vg is 64 MiB, but pool vg/pool needs 128 MiB"),
+            "the metadata spare of volume group vg (a volume reserved for pool repairs) is 64 MiB, but pool vg/pool needs 128 MiB"),
         row(
             ProblemCode.DISCARDS_IGNORED,
             INFO,
@@ -392,7 +392,7 @@ class HealthCheckerTest {
             WARNING,
             "vg/root",
             host -> host.lvm.ambiguousAtBoot("root", "LABEL=root in /etc/fstab"),
-            "LABEL=root in /etc/fstab matches both vg/root and a snapshot"),
+            "LABEL=root in /etc/fstab is ambiguous: it matches both vg/root and a snapshot"),
         row(
             ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
             WARNING,
@@ -507,7 +507,7 @@ class HealthCheckerTest {
             WARNING,
             "vg/data",
             host -> host.lvm.content("data", 20 * GIB, false, false),
-            "is 30 GiB, but its ext4 file system is only 20 GiB",
+            "has a size of 30 GiB, but its ext4 file system is only 20 GiB",
             "resize-volume vg/data"),
         row(
             ProblemCode.FILE_SYSTEM_FULL,
@@ -678,7 +678,7 @@ class HealthCheckerTest {
             INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false),
-            "has 2 GiB, but LVM uses only 1 GiB",
+            "has a size of 2 GiB, but LVM uses only 1 GiB",
             "maintain-lvm resize vg"),
         row(
             ProblemCode.DEVICE_NOT_ALLOCATABLE,
@@ -729,7 +729,7 @@ class HealthCheckerTest {
             host ->
                 host.warning(
                     "Device mismatch detected for vg/root which is accessing /dev/sdb instead of /dev/sda."),
-            "is using /dev/sdb"),
+            "is using device /dev/sdb"),
         row(
             ProblemCode.DEVICE_ORPHANED,
             CRITICAL,

@@ -47,14 +47,14 @@ class NagiosOutputTest {
     assertThat(warning.exit()).isEqualTo(1);
     assertThat(warning.lines().getFirst())
         .startsWith(
-            "LUMEO WARNING: volume group vg has no metadata spare for pool vg/pool (0 crit");
+            "LUMEO WARNING: volume group vg has no metadata spare for pool vg/pool; LVM needs this spare volume to repair the pool (0 crit");
 
     var critical = NagiosOutput.of(new SampleHost().groupFacts(0).poolData(0.95).examine());
     assertThat(critical.exit()).isEqualTo(2);
     assertThat(critical.lines().getFirst())
         .startsWith("LUMEO CRITICAL: Data of thin pool vg/pool on here is 95 % full (1 critical");
     assertThat(critical.lines().subList(1, critical.lines().size()))
-        .contains("WARNING: volume group vg has no metadata spare for pool vg/pool");
+        .contains("WARNING: volume group vg has no metadata spare for pool vg/pool; LVM needs this spare volume to repair the pool");
   }
 
   @Test
