@@ -11,7 +11,7 @@
     <logger name="io.lumeo.nbd" level="debug"/>
 -->
 <configuration scan="${lumeo.daemon:-false}" scanPeriod="10 seconds">
-  <appender name="lines" class="io.lumeo.server.LogAppender">
+  <appender name="lines" class="io.lumeo.server.ConsoleOrFileAppender">
     <target>System.err</target>
     <encoder class="io.lumeo.server.JsonLogEncoder"/>
   </appender>

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.RunningServerInfo;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -42,7 +42,7 @@ class UnresponsiveServerTest {
   }
 
   private void describe(int port) throws IOException {
-    OwnerToken.readOrCreate(directory);
+    OwnerAccessToken.readOrCreate(directory);
     new RunningServerInfo(
             INSTANCE,
             ProcessHandle.current().pid(),
@@ -92,15 +92,15 @@ class UnresponsiveServerTest {
   }
 
   private void prove(Socket asked) throws IOException {
-    var challenge = readRequest(asked).getLast().replace(OwnerToken.CHALLENGE + ": ", "");
+    var challenge = readRequest(asked).getLast().replace(OwnerAccessToken.CHALLENGE + ": ", "");
     var proof =
-        OwnerToken.read(directory)
+        OwnerAccessToken.read(directory)
             .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
     asked
         .getOutputStream()
         .write(
             "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
-                .formatted(OwnerToken.PROOF, proof)
+                .formatted(OwnerAccessToken.PROOF, proof)
                 .getBytes(StandardCharsets.US_ASCII));
   }
 

@@ -8,7 +8,7 @@ import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.RequestAuthenticator;
 import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts the allowed host names, in lower case
 /// @param token the owner's token
 /// @param accounts the user accounts, or null if disabled
-record RestAuthenticator(Set<String> hosts, OwnerToken token, @Nullable AccountService accounts) {
+record RestAuthenticator(Set<String> hosts, OwnerAccessToken token, @Nullable AccountService accounts) {
   static final String CSRF = "X-CSRF-Token";
 
   RequestAuthenticator authenticator() {

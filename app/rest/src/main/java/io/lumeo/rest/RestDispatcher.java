@@ -10,7 +10,7 @@ import io.lumeo.http.HttpServerRequest;
 import io.lumeo.http.RequestContext;
 import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -38,9 +38,9 @@ record RestDispatcher(
     var ends = request.exchange().endpoints();
     return request
         .headers()
-        .find(OwnerToken.CHALLENGE)
+        .find(OwnerAccessToken.CHALLENGE)
         .map(challenge -> credentials.token().proof(challenge, ends.remote(), ends.local()))
-        .map(proof -> response.withHeader(OwnerToken.PROOF, proof))
+        .map(proof -> response.withHeader(OwnerAccessToken.PROOF, proof))
         .orElse(response);
   }
 

@@ -12,7 +12,7 @@ import io.lumeo.http.RequestRouter;
 import io.lumeo.http.SlowRequestLog;
 import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.pools.PoolHandle;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.state.StateDatabaseException;
 import java.io.IOException;
@@ -97,7 +97,7 @@ public final class RestServer implements AutoCloseable {
   /// @param token the owner's token
   /// @param instance identifies the server process
   public static Builder builder(
-      InetSocketAddress address, OwnerToken token, String instance, String version) {
+      InetSocketAddress address, OwnerAccessToken token, String instance, String version) {
     return new Builder(address, token, instance, version);
   }
 
@@ -105,7 +105,7 @@ public final class RestServer implements AutoCloseable {
   public static final class Builder {
 
     private final InetSocketAddress address;
-    private final OwnerToken token;
+    private final OwnerAccessToken token;
     private final String instance;
     private final String version;
     private final List<EndpointGroup> groups = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class RestServer implements AutoCloseable {
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
 
-    private Builder(InetSocketAddress address, OwnerToken token, String instance, String version) {
+    private Builder(InetSocketAddress address, OwnerAccessToken token, String instance, String version) {
       this.address = address;
       this.token = token;
       this.instance = instance;

@@ -11,7 +11,7 @@ import io.lumeo.pools.PoolConnector;
 import io.lumeo.pools.PoolHandle;
 import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.rest.operations.RestEndpointRegistry;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.server.StorageSystemRegistry;
 import io.lumeo.state.StateDatabase;
 import io.lumeo.testing.TestTimeouts;
@@ -49,7 +49,7 @@ final class RestApiFixture implements AutoCloseable {
   final StateDatabase database;
   final AccountService accounts;
   final TaskManager tasks;
-  final OwnerToken token;
+  final OwnerAccessToken token;
   final PoolHandle volumes;
   final RestServer server;
 
@@ -73,7 +73,7 @@ final class RestApiFixture implements AutoCloseable {
     database = StateDatabase.open(directory.resolve("state.db"));
     accounts = AccountService.open(database, Clock.systemUTC());
     tasks = TaskManager.open(database, events, Clock.systemUTC());
-    token = OwnerToken.readOrCreate(directory);
+    token = OwnerAccessToken.readOrCreate(directory);
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         more.apply(

@@ -7,7 +7,7 @@ import io.lumeo.pools.PoolStorageSystem;
 import io.lumeo.service.client.ClientTestAccess;
 import io.lumeo.service.client.DirectoryPoolStorageSystem;
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.StorageSystem;
@@ -35,7 +35,7 @@ abstract class RestServerTestBase {
 
   final HttpClient http = HttpClient.newHttpClient();
   PoolHandle local;
-  OwnerToken token;
+  OwnerAccessToken token;
   RestServer server;
   StorageSystem remote;
 
@@ -55,7 +55,7 @@ abstract class RestServerTestBase {
     local =
         new PoolHandle(
             ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
-    token = OwnerToken.readOrCreate(directory);
+    token = OwnerAccessToken.readOrCreate(directory);
     server = start(0);
     remote = remote();
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.http.HttpLimits;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -26,7 +26,7 @@ class ServerEventBusTest {
   @TempDir Path directory;
 
   private ServerEventBus events;
-  private OwnerToken token;
+  private OwnerAccessToken token;
   private RestServer server;
 
   @BeforeEach
@@ -36,7 +36,7 @@ class ServerEventBusTest {
 
   private void serve(HttpLimits limits) throws IOException {
     events = new ServerEventBus();
-    token = OwnerToken.readOrCreate(directory);
+    token = OwnerAccessToken.readOrCreate(directory);
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         RestServer.builder(address, token, "test", "0.0").events(events).limits(limits).start();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -16,7 +16,7 @@ class TokenTest {
 
   @Test
   void onlyTheOwnerCanReadIt() throws Exception {
-    OwnerToken.readOrCreate(directory);
+    OwnerAccessToken.readOrCreate(directory);
 
     var permissions = Files.getPosixFilePermissions(directory.resolve("token"));
     assertThat(PosixFilePermissions.toString(permissions)).isEqualTo("rw-------");
@@ -24,34 +24,34 @@ class TokenTest {
 
   @Test
   void itStaysTheSameFromRunToRun() throws Exception {
-    var first = OwnerToken.readOrCreate(directory);
+    var first = OwnerAccessToken.readOrCreate(directory);
 
-    assertThat(OwnerToken.readOrCreate(directory).matches(first.authorization())).isTrue();
-    assertThat(OwnerToken.read(directory).matches(first.authorization())).isTrue();
+    assertThat(OwnerAccessToken.readOrCreate(directory).matches(first.authorization())).isTrue();
+    assertThat(OwnerAccessToken.read(directory).matches(first.authorization())).isTrue();
     assertThat(first.matches("Bearer x")).isFalse();
   }
 
   @Test
   void oneThatOthersCanReadIsRefused() throws Exception {
-    OwnerToken.readOrCreate(directory);
+    OwnerAccessToken.readOrCreate(directory);
     Files.setPosixFilePermissions(
         directory.resolve("token"), PosixFilePermissions.fromString("rw-r--r--"));
 
-    assertThatThrownBy(() -> OwnerToken.readOrCreate(directory))
+    assertThatThrownBy(() -> OwnerAccessToken.readOrCreate(directory))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("is readable by other users (rw-r--r--)");
   }
 
   @Test
   void itDoesNotPrintItself() throws Exception {
-    assertThat(OwnerToken.readOrCreate(directory).toString()).isEqualTo("Token(…)");
+    assertThat(OwnerAccessToken.readOrCreate(directory).toString()).isEqualTo("Token(…)");
   }
 
   @Test
   void anEmptyFileIsNotAToken() throws Exception {
     Files.writeString(directory.resolve("token"), "");
 
-    assertThatThrownBy(() -> OwnerToken.read(directory))
+    assertThatThrownBy(() -> OwnerAccessToken.read(directory))
         .hasMessageContaining("does not contain a valid token");
   }
 }

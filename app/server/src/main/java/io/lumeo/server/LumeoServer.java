@@ -8,7 +8,7 @@ import io.lumeo.pools.PoolHandle;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.RestEndpointRegistry;
 import io.lumeo.service.client.NetworkNamespace;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.client.ServedPoolMarker;
 import io.lumeo.service.config.PoolConfigFiles;
@@ -163,15 +163,15 @@ public final class LumeoServer implements AutoCloseable {
     return http.start();
   }
 
-  private OwnerToken token() throws IOException {
+  private OwnerAccessToken token() throws IOException {
     try {
-      return OwnerToken.readOrCreate(directory);
+      return OwnerAccessToken.readOrCreate(directory);
     } catch (IOException e) {
       if (!DiskFullChangeRejector.isCauseOf(e)) {
         throw e;
       }
       warnings.add("the owner cannot use the API: no space for a token file in " + directory);
-      return OwnerToken.ephemeral(directory);
+      return OwnerAccessToken.ephemeral(directory);
     }
   }
 

@@ -10,7 +10,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.lumeo.accounts.AccountService;
 import io.lumeo.common.json.Json;
 import io.lumeo.rest.RestServer;
-import io.lumeo.service.client.OwnerToken;
+import io.lumeo.service.client.OwnerAccessToken;
 import io.lumeo.state.StateDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -74,7 +74,7 @@ class HostileLogTest {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (var database = StateDatabase.open(directory.resolve("state.db"));
         var server =
-            RestServer.builder(address, OwnerToken.readOrCreate(directory), "test", "0.0")
+            RestServer.builder(address, OwnerAccessToken.readOrCreate(directory), "test", "0.0")
                 .accounts(AccountService.open(database, Clock.systemUTC()))
                 .auditor(_ -> {
                   throw new IOException("the disk is full");

@@ -24,7 +24,7 @@ class ServerLogFileTest {
   void theFileGetsEverythingAndTheConsoleOnlyWarnings() throws IOException {
     var context = new LoggerContext();
     context.setMDCAdapter(new LogbackMDCAdapter());
-    var appender = new LogAppender();
+    var appender = new ConsoleOrFileAppender();
     appender.setContext(context);
     appender.setEncoder(new JsonLogEncoder());
     appender.start();

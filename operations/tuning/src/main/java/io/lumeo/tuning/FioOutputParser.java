@@ -15,7 +15,7 @@ final class FioOutputParser {
 
   /// Returns the first job's metrics; empty if the output is invalid, or the job failed or did no
   /// I/O.
-  static Optional<WorkloadMetrics> parse(String output, FioWorkload workload) {
+  static Optional<BenchmarkMetrics> parse(String output, FioWorkload workload) {
     int begin = output.indexOf('{');
     int end = output.lastIndexOf('}');
     if (begin < 0 || end < begin) {
@@ -34,14 +34,14 @@ final class FioOutputParser {
     }
   }
 
-  private static Optional<WorkloadMetrics> figures(@Nullable Object side) {
+  private static Optional<BenchmarkMetrics> figures(@Nullable Object side) {
     double iops = number(side, "iops");
     if (iops <= 0) {
       return Optional.empty();
     }
     var bytes = (long) number(side, "io_bytes");
     return Optional.of(
-        new WorkloadMetrics(iops, bytesPerSecond(side), latency(side), percentile(side), bytes));
+        new BenchmarkMetrics(iops, bytesPerSecond(side), latency(side), percentile(side), bytes));
   }
 
   private static double bytesPerSecond(@Nullable Object side) {

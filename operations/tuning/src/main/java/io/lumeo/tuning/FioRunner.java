@@ -29,7 +29,7 @@ record FioRunner(HostCommandRunner host) {
   /// Runs a workload and returns its figures.
   ///
   /// @param totalBytes how much is written or read, at most once each place
-  WorkloadMetrics run(FioWorkload workload, String device, long totalBytes, BenchmarkLimits effort)
+  BenchmarkMetrics run(FioWorkload workload, String device, long totalBytes, BenchmarkLimits effort)
       throws StorageSystemException {
     var command =
         HostCommand.of(arguments(workload, device, totalBytes, effort))

@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class ClientTestAccess {
   private ClientTestAccess() {}
 
-  public static PoolServerClient of(RunningServerInfo server, OwnerToken token) {
+  public static PoolServerClient of(RunningServerInfo server, OwnerAccessToken token) {
     return new PoolServerClient(
         server, token, Duration.ofSeconds(3), TestTimeouts.HANG, TestTimeouts.HANG);
   }

@@ -108,7 +108,7 @@ class RemotePoolSystemTest {
             InstantSource.system(),
             new Random(1));
     var client =
-        new PoolServerClient(server, OwnerToken.readOrCreate(directory), STEP, limit, healthLimit);
+        new PoolServerClient(server, OwnerAccessToken.readOrCreate(directory), STEP, limit, healthLimit);
     return new RemotePoolStorageSystem(
         "pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }
@@ -147,16 +147,16 @@ class RemotePoolSystemTest {
         new BufferedReader(
             new InputStreamReader(asked.getInputStream(), StandardCharsets.US_ASCII));
     var head = in.lines().takeWhile(line -> !line.isEmpty()).toList();
-    if (head.getLast().startsWith(OwnerToken.CHALLENGE)) {
-      var challenge = head.getLast().replace(OwnerToken.CHALLENGE + ": ", "");
+    if (head.getLast().startsWith(OwnerAccessToken.CHALLENGE)) {
+      var challenge = head.getLast().replace(OwnerAccessToken.CHALLENGE + ": ", "");
       var proof =
-          OwnerToken.read(directory)
+          OwnerAccessToken.read(directory)
               .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
       asked
           .getOutputStream()
           .write(
               "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
-                  .formatted(OwnerToken.PROOF, proof)
+                  .formatted(OwnerAccessToken.PROOF, proof)
                   .getBytes(StandardCharsets.US_ASCII));
       return request(asked);
     }

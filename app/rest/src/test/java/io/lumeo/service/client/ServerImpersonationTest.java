@@ -26,7 +26,7 @@ class ServerImpersonationTest {
 
   @TempDir Path directory;
 
-  private OwnerToken token;
+  private OwnerAccessToken token;
 
   private interface Impostor {
     String answer(String request, Socket client) throws IOException;
@@ -34,7 +34,7 @@ class ServerImpersonationTest {
 
   @BeforeEach
   void makeAToken() throws IOException {
-    token = OwnerToken.readOrCreate(directory);
+    token = OwnerAccessToken.readOrCreate(directory);
   }
 
   @Test
@@ -47,7 +47,7 @@ class ServerImpersonationTest {
     assertGetsNothing((_, client) ->
         "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
             .formatted(
-                OwnerToken.PROOF,
+                OwnerAccessToken.PROOF,
                 token.proof(
                     "earlier", client.getRemoteSocketAddress(), client.getLocalSocketAddress())));
   }
@@ -61,7 +61,7 @@ class ServerImpersonationTest {
         try (var relay = new Socket(LOOPBACK, server.address().getPort())) {
           relay.getOutputStream().write(request.getBytes(US_ASCII));
           var answer = head(relay);
-          assertThat(answer).containsIgnoringCase(OwnerToken.PROOF);
+          assertThat(answer).containsIgnoringCase(OwnerAccessToken.PROOF);
           return answer;
         }
       });
@@ -70,12 +70,12 @@ class ServerImpersonationTest {
 
   @Test
   void theServerOfAnotherDirectoryIsNotShownTheToken(@TempDir Path other) throws Exception {
-    try (var server = start(OwnerToken.readOrCreate(other))) {
+    try (var server = start(OwnerAccessToken.readOrCreate(other))) {
       assertRefused(server.address().getPort());
     }
   }
 
-  private static RestServer start(OwnerToken known) throws IOException {
+  private static RestServer start(OwnerAccessToken known) throws IOException {
     return RestServer.builder(new InetSocketAddress(LOOPBACK, 0), known, "test", "0.0").start();
   }
 

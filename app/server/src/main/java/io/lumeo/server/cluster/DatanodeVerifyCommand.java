@@ -3,7 +3,7 @@ package io.lumeo.server.cluster;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.node.LocalDatanodeClient;
+import io.lumeo.cluster.node.SameHostDatanodeClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.PeerIdentity;
@@ -57,7 +57,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
     boolean unchecked = false;
     for (var file : files.isEmpty() ? installed() : files) {
       var configuration = NodeConfiguration.read(file, PeerIdentity.Role.DATANODE);
-      try (var datanode = new LocalDatanodeClient(configuration)) {
+      try (var datanode = new SameHostDatanodeClient(configuration)) {
         damaged |= !isClean(configuration.id(), datanode);
       } catch (ClusterException e) {
         unchecked = true;
@@ -67,7 +67,7 @@ public final class DatanodeVerifyCommand implements Callable<Integer> {
     return (damaged ? ExitCode.DAMAGED : unchecked ? ExitCode.UNREACHABLE : ExitCode.OK).code();
   }
 
-  private boolean isClean(String node, LocalDatanodeClient datanode) throws IOException {
+  private boolean isClean(String node, SameHostDatanodeClient datanode) throws IOException {
     var damage = new ArrayList<String>();
     var cleanMessage = "no damage is known";
     if (checksum) {

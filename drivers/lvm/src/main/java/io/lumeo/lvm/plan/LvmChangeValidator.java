@@ -398,7 +398,7 @@ public final class LvmChangeValidator {
                     + " truncated, and merging it could destroy its origin; copy the readable"
                     + " files out of the snapshot instead")
                 .formatted(snapshot.fullName())
-            : "%s is inactive, so its store cannot be checked; activate its origin first"
+            : "%s is inactive, so its copy-on-write area cannot be checked; activate its origin first"
                 .formatted(snapshot.fullName()));
   }
 

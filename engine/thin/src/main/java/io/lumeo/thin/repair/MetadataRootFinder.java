@@ -107,7 +107,7 @@ final class MetadataRootFinder {
   private final int blocks;
   private final BTreeNodeReader scanner;
   private final MappingTreeReader reader;
-  private final ThinDeviceTreeReader trees;
+  private final ThinDeviceListSalvager trees;
   private final DataHoleMap holes;
   private final PoolProgressMonitor progress;
 
@@ -123,7 +123,7 @@ final class MetadataRootFinder {
     this.blocks = (int) PoolMetadata.usableBlocks(device);
     this.scanner = new BTreeNodeReader(device, blocks);
     this.reader = new MappingTreeReader(device, blocks);
-    this.trees = new ThinDeviceTreeReader(device, blocks);
+    this.trees = new ThinDeviceListSalvager(device, blocks);
     this.holes = holes;
     this.progress = progress;
     this.summaries = new SubtreeSummary[blocks];

@@ -55,7 +55,7 @@ final class PoolMetadataDumper {
 
   void run() throws IOException {
     var superblock = PoolMetadata.readSuperblock(device, false);
-    var trees = new ThinDeviceTreeReader(device, PoolMetadata.usableBlocks(device));
+    var trees = new ThinDeviceListSalvager(device, PoolMetadata.usableBlocks(device));
     var devices = trees.details(superblock.detailsRoot()).requireComplete();
     var roots = trees.roots(superblock.mappingRoot()).requireComplete();
     if (!roots.keySet().equals(devices.keySet())) {

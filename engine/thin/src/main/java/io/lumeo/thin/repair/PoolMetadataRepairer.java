@@ -37,7 +37,7 @@ final class PoolMetadataRepairer {
   private final BlockDevice data;
   private final VolumeCatalog catalog;
   private final PoolProgressMonitor progress;
-  private final ThinDeviceTreeReader trees;
+  private final ThinDeviceListSalvager trees;
   private final MappingTreeReader reader;
   private final MemorySegment firstBlock = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
   private final @Nullable Superblock superblock;
@@ -74,7 +74,7 @@ final class PoolMetadataRepairer {
     this.data = data;
     this.catalog = catalog;
     this.progress = progress;
-    this.trees = new ThinDeviceTreeReader(source, blocks);
+    this.trees = new ThinDeviceListSalvager(source, blocks);
     this.reader = new MappingTreeReader(source, blocks);
     this.copies = new BTreeLoader.Node[(int) blocks];
     this.superblock = readSuperblock(source, firstBlock);

@@ -54,7 +54,7 @@ public final class PoolServerClient {
   /// @param healthTimeout the timeout of a liveness check
   PoolServerClient(
       RunningServerInfo server,
-      OwnerToken token,
+      OwnerAccessToken token,
       Duration probeInterval,
       Duration limit,
       Duration healthTimeout) {
@@ -77,7 +77,7 @@ public final class PoolServerClient {
         : Optional.of(
             new PoolServerClient(
                 server.get(),
-                OwnerToken.read(directory),
+                OwnerAccessToken.read(directory),
                 Duration.ofSeconds(3),
                 Duration.ofMinutes(2),
                 RunningServerInfo.HEALTH_TIMEOUT));

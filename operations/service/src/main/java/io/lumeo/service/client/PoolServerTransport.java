@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The token is sent only to a server that passes a challenge; any other is rejected with
 /// [StorageException.Denied].
-record PoolServerTransport(InetSocketAddress address, @Nullable OwnerToken token) {
+record PoolServerTransport(InetSocketAddress address, @Nullable OwnerAccessToken token) {
   private static final int MAX_BODY_BYTES = 256 << 20;
 
   /// A response, with the JSON tree of its body.
@@ -96,15 +96,15 @@ record PoolServerTransport(InetSocketAddress address, @Nullable OwnerToken token
   }
 
   /// Runs on every connection: any process can bind the port of a server that has just exited.
-  private void authenticateServer(OwnerToken secret, Socket socket) throws IOException {
+  private void authenticateServer(OwnerAccessToken secret, Socket socket) throws IOException {
     var challenge = SecretGenerator.next();
     var response =
         HttpClient.send(
-            socket, "HEAD", "/health/live", Map.of(OwnerToken.CHALLENGE, challenge), new byte[0]);
+            socket, "HEAD", "/health/live", Map.of(OwnerAccessToken.CHALLENGE, challenge), new byte[0]);
     var expected =
         secret.proof(challenge, socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
     // A challenge is used once, so the comparison's timing leaks nothing.
-    if (!expected.equals(response.header(OwnerToken.PROOF))) {
+    if (!expected.equals(response.header(OwnerAccessToken.PROOF))) {
       throw new StorageException.Denied(
           ("the server at %s failed authentication, so the token was not sent; check which"
                   + " process is listening, and restart it if it is your server")

@@ -17,7 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// Reads the intact parts of a pool's top-level and device details trees, without the space maps.
-final class ThinDeviceTreeReader {
+final class ThinDeviceListSalvager {
   private static final long CACHE_BYTES = 4L << 20;
 
   private final BTree topLevel;
@@ -39,7 +39,7 @@ final class ThinDeviceTreeReader {
     }
   }
 
-  ThinDeviceTreeReader(BlockDevice device, long metadataBlocks) throws IOException {
+  ThinDeviceListSalvager(BlockDevice device, long metadataBlocks) throws IOException {
     var transaction = TransactionManager.openWithoutSpaceMap(device, metadataBlocks, CACHE_BYTES);
     topLevel = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
     details = new BTree(transaction, BTreeValueType.plain(DeviceDetailsLayout.BYTES));

@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
 
 /// A client for a datanode on this machine. It uses the datanode's own certificate, so it needs
 /// neither administrator credentials nor the masters. Not thread-safe.
-public final class LocalDatanodeClient implements AutoCloseable {
+public final class SameHostDatanodeClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
@@ -29,7 +29,7 @@ public final class LocalDatanodeClient implements AutoCloseable {
   /// Creates a client.
   ///
   /// @throws IOException if the datanode's certificate cannot be read
-  public LocalDatanodeClient(NodeConfiguration configuration) throws IOException {
+  public SameHostDatanodeClient(NodeConfiguration configuration) throws IOException {
     this.configuration = configuration;
     this.client = ClusterAdminClient.ofNode(configuration.certificates(), configuration.masters());
   }

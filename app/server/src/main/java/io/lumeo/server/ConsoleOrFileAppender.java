@@ -9,9 +9,9 @@ import java.io.IOException;
 /// Logback's console appender, except that while there is a [ServerLogFile] everything goes there
 /// and only warnings and errors reach the console too. A [ClusterNodeLog] takes everything.
 /// `logback.xml` names it.
-public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
+public final class ConsoleOrFileAppender extends ConsoleAppender<ILoggingEvent> {
   /// Called by Logback.
-  public LogAppender() {}
+  public ConsoleOrFileAppender() {}
 
   @Override
   protected void writeOut(ILoggingEvent record) throws IOException {

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 /// @param latencySeconds the mean time from submission to completion
 /// @param p99LatencySeconds the 99th percentile latency; 0 if fio did not report it
 /// @param bytes the bytes written or read
-record WorkloadMetrics(
+record BenchmarkMetrics(
     double iops,
     double bytesPerSecond,
     double latencySeconds,

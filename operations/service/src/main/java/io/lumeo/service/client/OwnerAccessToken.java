@@ -21,7 +21,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /// The owner's token for a directory's server: 256 random bits in a file that only the owner can
 /// read.
-public final class OwnerToken {
+public final class OwnerAccessToken {
   /// The header in which a client sends a random challenge.
   public static final String CHALLENGE = "Lumeo-Challenge";
 
@@ -38,7 +38,7 @@ public final class OwnerToken {
   private final byte[] text;
   private final UserPrincipal owner;
 
-  private OwnerToken(String text, UserPrincipal owner) {
+  private OwnerAccessToken(String text, UserPrincipal owner) {
     this.text = text.getBytes(StandardCharsets.US_ASCII);
     this.owner = owner;
   }
@@ -47,7 +47,7 @@ public final class OwnerToken {
   /// rejected as possibly compromised.
   ///
   /// @throws StorageException.Denied if another user could have chosen it
-  public static OwnerToken readOrCreate(Path directory) throws IOException {
+  public static OwnerAccessToken readOrCreate(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       dir.requireOwnedByCaller();
       if (dir.exists(FILE) && dir.check(FILE).size() > 0) {
@@ -66,8 +66,8 @@ public final class OwnerToken {
   /// `directory`.
   ///
   /// @throws IOException if the directory's owner cannot be read
-  public static OwnerToken ephemeral(Path directory) throws IOException {
-    return new OwnerToken(SecretGenerator.next(), Files.getOwner(directory));
+  public static OwnerAccessToken ephemeral(Path directory) throws IOException {
+    return new OwnerAccessToken(SecretGenerator.next(), Files.getOwner(directory));
   }
 
   private static void requirePrivate(Path file, Set<PosixFilePermission> permissions)
@@ -82,13 +82,13 @@ public final class OwnerToken {
   /// Reads the token of a directory that is being served.
   ///
   /// @throws StorageException.Denied if the file is not trusted
-  public static OwnerToken read(Path directory) throws IOException {
+  public static OwnerAccessToken read(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       return read(dir, directory);
     }
   }
 
-  private static OwnerToken read(TrustedDirectory dir, Path directory) throws IOException {
+  private static OwnerAccessToken read(TrustedDirectory dir, Path directory) throws IOException {
     var text = new String(dir.read(FILE, MAX_BYTES), StandardCharsets.US_ASCII).strip();
     if (!text.matches("[0-9a-f]{64}")) {
       throw new StorageException.InvalidArgument(
@@ -97,7 +97,7 @@ public final class OwnerToken {
     }
     // Another user could have put any file of root's in its place since it was read.
     var isForeign = dir.foreignOwner().isPresent();
-    return new OwnerToken(text, isForeign ? dir.owner() : dir.check(FILE).owner());
+    return new OwnerAccessToken(text, isForeign ? dir.owner() : dir.check(FILE).owner());
   }
 
   /// Computes the challenge response, which shows that the server knows the token without revealing
