@@ -46,7 +46,7 @@ class PrometheusMetricsPageTest {
         What `/metrics` of the agent says, in Prometheus' text format, at `127.0.0.1:9846` unless `metrics.port` of the
         configuration is another; on the loopback address only. The values are collected at each poll; fetching
         them makes nobody look at storage, and `lumeo_scrape_age_seconds` says how old they are. Alert rules for them are
-        in [prometheus/lumeo.rules.yaml](../prometheus/lumeo.rules.yaml), dashboards in `grafana`. These names are kept.
+        in [prometheus/lumeo.rules.yaml](../prometheus/lumeo.rules.yaml), dashboards in `grafana`.
 
         IOPS and bandwidth below are of LVM volumes. For volumes that Lumeo serves over NBD, `/metrics` of the server has the counters
         `lumeo_export_reads_total`, `lumeo_export_writes_total`, `lumeo_export_read_bytes_total` and
