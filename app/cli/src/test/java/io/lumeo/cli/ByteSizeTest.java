@@ -80,7 +80,8 @@ class ByteSizeTest {
     assertThat(convert.convert("+1K").applyTo(1024)).isEqualTo(2048);
     assertThat(convert.convert("-1K").applyTo(4096)).isEqualTo(3072);
     assertThatThrownBy(() -> convert.convert("-1G").applyTo(1024))
-        .hasMessage("invalid size change -1 GiB for the current size of 1 KiB: the result is out of range");
+        .hasMessage(
+            "invalid size change -1 GiB for the current size of 1 KiB: the result is out of range");
     assertThatThrownBy(() -> convert.convert("+7E").applyTo(7L << 60))
         .hasMessageStartingWith("invalid size change +7 EiB for the current size of 7 EiB");
   }

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts the allowed host names, in lower case
 /// @param token the owner's token
 /// @param accounts the user accounts, or null if disabled
-record RestAuthenticator(Set<String> hosts, OwnerAccessToken token, @Nullable AccountService accounts) {
+record RestAuthenticator(
+    Set<String> hosts, OwnerAccessToken token, @Nullable AccountService accounts) {
   static final String CSRF = "X-CSRF-Token";
 
   RequestAuthenticator authenticator() {

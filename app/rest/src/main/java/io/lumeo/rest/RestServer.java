@@ -123,7 +123,8 @@ public final class RestServer implements AutoCloseable {
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
 
-    private Builder(InetSocketAddress address, OwnerAccessToken token, String instance, String version) {
+    private Builder(
+        InetSocketAddress address, OwnerAccessToken token, String instance, String version) {
       this.address = address;
       this.token = token;
       this.instance = instance;

@@ -126,7 +126,8 @@ class ThirdPartyLayoutsTest {
         .returns(null, Volume::origin)
         .returns(new RaidLayout(1, 2), Volume::layout);
     var growth = new Change.ExtendVolume(data.uuid, 15 * EXTENT, Change.FileSystemResize.LEAVE);
-    assertThat(system.plan(growth).expected()).contains("vg: 10 extents (40 MiB) will be allocated");
+    assertThat(system.plan(growth).expected())
+        .contains("vg: 10 extents (40 MiB) will be allocated");
     apply(new Change.CreateSnapshot(data.uuid, "s", STORE, true, true, NONE));
   }
 

@@ -108,7 +108,8 @@ class RemotePoolSystemTest {
             InstantSource.system(),
             new Random(1));
     var client =
-        new PoolServerClient(server, OwnerAccessToken.readOrCreate(directory), STEP, limit, healthLimit);
+        new PoolServerClient(
+            server, OwnerAccessToken.readOrCreate(directory), STEP, limit, healthLimit);
     return new RemotePoolStorageSystem(
         "pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }

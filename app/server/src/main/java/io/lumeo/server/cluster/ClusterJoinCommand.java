@@ -51,8 +51,7 @@ public final class ClusterJoinCommand implements Callable<Integer> {
     var token = JoinToken.parse(Objects.requireNonNullElse(console.in().readLine(), ""));
     var uuid = new ClusterAdminDirectory(directory).join(token, name, masters);
     console.print(
-        "%s now has the administrator credentials of cluster %s\n"
-            .formatted(directory, uuid));
+        "%s now has the administrator credentials of cluster %s\n".formatted(directory, uuid));
     return ExitCode.OK.code();
   }
 }

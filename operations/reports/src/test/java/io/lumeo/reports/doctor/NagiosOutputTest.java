@@ -54,7 +54,8 @@ class NagiosOutputTest {
     assertThat(critical.lines().getFirst())
         .startsWith("LUMEO CRITICAL: Data of thin pool vg/pool on here is 95 % full (1 critical");
     assertThat(critical.lines().subList(1, critical.lines().size()))
-        .contains("WARNING: volume group vg has no metadata spare for pool vg/pool; LVM needs this spare volume to repair the pool");
+        .contains(
+            "WARNING: volume group vg has no metadata spare for pool vg/pool; LVM needs this spare volume to repair the pool");
   }
 
   @Test

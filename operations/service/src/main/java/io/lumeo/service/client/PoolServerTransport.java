@@ -100,7 +100,11 @@ record PoolServerTransport(InetSocketAddress address, @Nullable OwnerAccessToken
     var challenge = SecretGenerator.next();
     var response =
         HttpClient.send(
-            socket, "HEAD", "/health/live", Map.of(OwnerAccessToken.CHALLENGE, challenge), new byte[0]);
+            socket,
+            "HEAD",
+            "/health/live",
+            Map.of(OwnerAccessToken.CHALLENGE, challenge),
+            new byte[0]);
     var expected =
         secret.proof(challenge, socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
     // A challenge is used once, so the comparison's timing leaks nothing.

@@ -87,14 +87,16 @@ class LvmGrowthIT {
       Map.of(
           "wide",
               List.of(
-                  "vg: 16 extents (64 MiB) will be allocated", "vg: 16 extents (64 MiB) less free than before"),
+                  "vg: 16 extents (64 MiB) will be allocated",
+                  "vg: 16 extents (64 MiB) less free than before"),
           "twice",
               List.of(
                   "vg: 32 extents (128 MiB) will be allocated",
                   "vg: 32 extents (128 MiB) less free than before"),
           "parity",
               List.of(
-                  "vg: 24 extents (96 MiB) will be allocated", "vg: 24 extents (96 MiB) less free than before"),
+                  "vg: 24 extents (96 MiB) will be allocated",
+                  "vg: 24 extents (96 MiB) less free than before"),
           "both",
               List.of(
                   "vg: 32 extents (128 MiB) will be allocated",
