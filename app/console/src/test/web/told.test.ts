@@ -38,7 +38,7 @@ test('the command of a remedy is not repeated among the advice', () => {
 
 test('what was done is said in words, and of what by its name', () => {
   expect(actionName('volume.rollback', en)).toBe('Roll back a volume');
-  expect(actionName('begin.snapshot.create', en)).toBe('Take a snapshot: begun');
+  expect(actionName('begin.snapshot.create', en)).toBe('Take a snapshot: started');
   expect(actionName('moon.land', en)).toBe('moon.land');
   expect(named('volumes/mail/rollback')).toBe('mail');
   expect(named('systems/db1/volumes/home')).toBe('db1 / home');
