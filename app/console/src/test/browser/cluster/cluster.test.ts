@@ -25,7 +25,7 @@ test('the page tells of a stopped datanode, and its button begins and ends maint
   const mode = async (): Promise<unknown> => (await api<Cluster>('GET', `/systems/${name}/cluster`)).nodes.find((each) => each.name === 'datanode-3')?.mode;
 
   await page.getByRole('link', { name: `Cluster: ${name}` }).click();
-  await page.getByText('datanode datanode-3 is down; start or remove the gateway').waitFor();
+  await page.getByText('datanode datanode-3 is down; start or remove the datanode').waitFor();
   await node.getByText('Down', { exact: true }).waitFor();
   expect(await visit.barriers()).toEqual([]);
   if (pictures) {

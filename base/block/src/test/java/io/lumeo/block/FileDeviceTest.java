@@ -163,7 +163,7 @@ class FileDeviceTest extends BlockDeviceContract {
       channel.truncate(100);
       assertThatThrownBy(() -> read(device, 50, 100))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("ends at 100");
+          .hasMessageContaining("ends at byte 100");
     }
   }
 

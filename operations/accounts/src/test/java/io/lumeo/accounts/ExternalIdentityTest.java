@@ -119,7 +119,7 @@ class ExternalIdentityTest {
         .hasMessageContaining("no local password");
     assertThatThrownBy(() -> accounts.changeUser("ada", UserRole.ADMINISTRATOR, null))
         .isInstanceOf(StorageException.Unsupported.class)
-        .hasMessageContaining("its groups at " + PROVIDER);
+        .hasMessageContaining("its groups at identity provider " + PROVIDER);
     assertThat(accounts.changeUser("ada", UserRole.VIEWER, null).role()).isEqualTo(UserRole.VIEWER);
     assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LoginResult.InvalidCredentials());
     assertThat(accounts.logIn("ada", PASSWORD, "a"))

@@ -46,7 +46,7 @@ class DatanodeFailuresTest {
         .allMatch(extent -> extent.current().size() == 3 && !extent.located().contains(node));
     assertThat(it.status().problems())
         .map(Problem::message)
-        .containsExactly("datanode " + node + " is down; start or remove the gateway");
+        .containsExactly("datanode " + node + " is down; start or remove the datanode");
     assertThat(it.cluster.master(it.cluster.leader()).metrics().heartbeatFailureRatio())
         .isGreaterThan(0.05);
     it.assertFilled(it.volume, 1);

@@ -75,7 +75,7 @@ class ReedSolomonCodecTest {
         .withMessage("erasure code 2+1 needs 2 fragments, not the given set [0]");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(2), fragments.tailMap(3)))
-        .withMessage("2+1 has no fragment 3");
+        .withMessage("erasure code 2+1 has no fragment 3");
     fragments.put(2, noise(9));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(2), fragments.subMap(2, 3)))

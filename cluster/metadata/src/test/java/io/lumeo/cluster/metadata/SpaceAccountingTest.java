@@ -27,7 +27,7 @@ class SpaceAccountingTest {
   @Test
   void placementKeepsTheReserve() {
     var message = cluster.assertRejected(Code.NO_SPACE, create("v", 9 * EXTENT, options(2, true)));
-    assertTrue(message.contains("20% reserve"), message);
+    assertTrue(message.contains("20% of the capacity must stay free"), message);
     cluster.change(create("v", 8 * EXTENT, options(2, true)));
     assertEquals(4 * EXTENT, cluster.state.space().reserveBytes());
 

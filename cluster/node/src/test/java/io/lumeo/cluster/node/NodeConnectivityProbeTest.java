@@ -35,7 +35,7 @@ class NodeConnectivityProbeTest {
     assertThat(examine(probe, node.id(), node.endpoint())).contains("check the port");
     try (var _ = ClusterNode.start(node, _ -> {})) {
       assertThat(examine(probe, "datanode-2", node.endpoint()))
-          .contains("datanode-1 responds at its address; check the address");
+          .contains("datanode-1, responds at its address; check the address");
       assertThat(
               examine(
                   new NodeConnectivityProbe(uuid, nextWeek, TestTimeouts.HANG),

@@ -648,7 +648,7 @@ class LvmChangeValidatorTest {
       guard(
           "whatHolds " + type + " isNotGrown",
           Refused.class,
-          "contains a signature: " + type,
+          "contains a " + type,
           h -> extend(h.thick("a", 10).with(type, ""), 80 * MIB));
     }
     guard(

@@ -267,7 +267,7 @@ class PoolMetadataCheckerTest {
                     details(image), NR_ENTRIES, image.u32(details(image), NR_ENTRIES) - 1)),
         damage(
             "mapped blocks",
-            "details record 601",
+            "device list records 601",
             image -> image.setU64(details(image), image.value(details(image), 0, 24), 601)),
         damage(
             "an id of 25 bits",
