@@ -214,7 +214,7 @@ class OperationsApiTest {
         .contains("target=far", "upTo=null");
 
     var would = (List<?>) json(send("POST", "/policies/nightly/run?dryRun=true", ""), 200);
-    assertThat(would).first().asString().contains("result=would", "snapshot.create", "vol0");
+    assertThat(would).first().asString().contains("result=dry-run", "snapshot.create", "vol0");
     assertThat(get("/systems/local/snapshots"))
         .noneMatch(any -> "nightly".equals(any.get("policy")));
 
@@ -279,7 +279,7 @@ class OperationsApiTest {
     var boundless = "{\"schedule\": \"@daily\", \"retention\": {\"last\": 2000000000}}";
     assertThat(json(send("POST", "/policies/preview", boundless), 400))
         .asString()
-        .contains("give at most 100000");
+        .contains("must be at most 100000");
     assertThat(json(send("POST", "/policies/preview", "{\"schedule\": \"often\"}"), 400))
         .asString()
         .contains("invalid schedule \"often\" at column 1");

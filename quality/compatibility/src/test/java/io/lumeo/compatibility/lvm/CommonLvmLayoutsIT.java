@@ -220,7 +220,7 @@ class CommonLvmLayoutsIT {
   private String doctor() {
     var said = new StringBuilder();
     shell.lumeo("doctor --output json", said);
-    assertThat(said).contains("\"findings\"");
+    assertThat(said).contains("\"problems\"");
     return said.toString();
   }
 
