@@ -185,14 +185,14 @@ class HostileDirectoryIT {
     try (var _ = LumeoServer.start(ServerOptions.onFreePorts(pool))) {
       giveAway();
       Files.setAttribute(pool.resolve("token"), "unix:uid", 0); // as if swapped after it was read
-      var named = "lumeo: the pool in %s belongs to user %d".formatted(pool, OTHER_USER);
+      var named = "the pool in %s belongs to user %d".formatted(pool, OTHER_USER);
 
       assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + OTHER_USER);
       assertThat(run(MOUNT.replace("--dry-run ", "")).output())
-          .startsWith(named)
+          .startsWith("lumeo: confirmation required: " + named)
           .endsWith("use --yes to proceed\n");
       assertThat(run(MOUNT.replace("--dry-run", "--yes")).output())
-          .startsWith(named)
+          .startsWith("lumeo: " + named)
           .contains("its NBD socket is served by user root");
       assertThat(pool.resolve("mounts")).doesNotExist();
     }
