@@ -188,6 +188,7 @@ final class SnapshotCommands {
       name = "rollback",
       description = {
         "Roll a volume back to a snapshot.",
+        "A volume of a Lumeo pool also returns to the size of the snapshot.",
         "The current content is kept in a safety snapshot, unless you use --no-safety.",
         "A thin snapshot is kept; a classic snapshot is removed by the rollback. If the"
             + " volume is in use, the rollback is refused or deferred until the next activation."

@@ -247,7 +247,9 @@ final class VolumeCommands {
       name = "resize",
       description = {
         "Grow or shrink a volume.",
-        "A detected ext4 or XFS file system grows with the volume. Shrinking discards data"
+        "On LVM and Ceph, a detected ext4 or XFS file system grows with the volume. On other systems, unmount and"
+            + " mount the volume, then run resize2fs or xfs_growfs.",
+        "Shrinking discards data"
             + " and requires confirmation. The aliases grow and extend imply --no-shrink."
       })
   int resize(

@@ -173,8 +173,8 @@ class ListCommandsTest {
 
   @Test
   void growingAWrittenVolumeRemindsOfItsFileSystem() {
-    assertThat(lumeo.ok("volume grow photos +1G")).contains("resized to 2 GiB", "grow it with");
-    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("grow it with");
+    assertThat(lumeo.ok("volume grow photos +1G")).contains("resized to 2 GiB", "run resize2fs");
+    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("run resize2fs");
   }
 
   @Test

@@ -253,7 +253,7 @@ public record VolumeService(ServiceContext context) {
     return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem
         ? changes.withHints(
             Remedy.manual(
-                "any file system on the volume keeps its size; grow it with resize2fs or"
+                "any file system on the volume keeps its size; unmount and mount it, then run resize2fs or"
                     + " xfs_growfs"))
         : changes;
   }
