@@ -160,5 +160,5 @@ tests:
           - exp_labels: {severity: warning, threshold: "172800", host: db1, policy: n, target: b}
             exp_annotations:
               summary: The newest snapshots that policy n copied from db1 to b are 2d 0h 0m 0s old
-              description: If the host fails, all data written since then is lost.
+              description: The target has data only up to the last copied snapshot. If the host fails, all data written since then is lost.
               next_steps: "lumeo policy show 'n' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
