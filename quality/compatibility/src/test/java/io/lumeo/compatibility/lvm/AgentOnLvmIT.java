@@ -131,7 +131,7 @@ class AgentOnLvmIT {
         coolDown: 1m
         leadTime: 2m
         reserve: 20MiB
-        metadata: {threshold: 50%%, step: 50%%}
+        metadata: {threshold: 50%%, step: 50%%, maximum: 3MiB}
       - {name: own, pool: vg/own, threshold: 70%%, step: 20%%}
       - {name: left, pool: vg/left, mode: delegate, threshold: 70%%, step: 20%%}
       - name: stores
@@ -155,7 +155,7 @@ class AgentOnLvmIT {
       channels: [team]
       rules:
         pool-full-soon: {for: 1s}
-        pool-metadata-full: {warning: 45%%}
+        pool-metadata-full: {warning: 35%%}
         latency-high: {enabled: false}
         iops-dropped: {enabled: false}
     channels:
@@ -302,6 +302,8 @@ class AgentOnLvmIT {
     assertThat(reasons("grow.pool-data", guest.uuid("pool"), "refused").getFirst())
         .contains("is at its maximum");
 
+    // A poll during the fill may extend the metadata early. 290 blocks exceed the alert threshold
+    // at the maximum size too, so the alert fires in either case.
     guest.fillMetadata("pool", 290);
     alerts.await("PoolMetadataFull", "vg/pool");
     await("dmsetup status vg-pool-tpool | grep '/768 '");
