@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
 
-/** The pictures are taken before anything is changed, and the alerts are mended before a write can raise one that only time ends. */
+/** The screenshots are taken before anything is changed, and the alerts are resolved before a write can raise one that only time ends. */
 const ORDER = ['pages', 'hostile', 'remedies', 'jobs', 'storage', 'third'];
 
 class InOrder extends BaseSequencer {

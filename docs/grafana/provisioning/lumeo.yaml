@@ -1,4 +1,4 @@
-# For /etc/grafana/provisioning/dashboards: where the boards of this folder were copied to.
+# For /etc/grafana/provisioning/dashboards: where the dashboards in this directory were copied to.
 apiVersion: 1
 providers:
   - name: lumeo

@@ -131,7 +131,7 @@ class HostMonitorRegistryTest {
     monitors.onPoll(host.seen(START.plusSeconds(30)));
     assertThat(monitors.status("db1").orElseThrow().problem()).isEmpty();
     assertThat(monitors.status("db1").orElseThrow().loads())
-        .as("the reading before the trouble is too old to compare with")
+        .as("the reading before the failure is too old to compare with")
         .isEmpty();
   }
 

@@ -220,9 +220,7 @@ class AgentOnLvmIT {
             .formatted(condition.formatted(words));
     var end = System.nanoTime() + RecordingWebhook.TIMEOUT.toNanos();
     while (guest.rig.shell(script).exit() != 0) {
-      assertThat(System.nanoTime())
-          .as("the end of patience: %s%n%s", script, alerts)
-          .isLessThan(end);
+      assertThat(System.nanoTime()).as("timed out: %s%n%s", script, alerts).isLessThan(end);
     }
   }
 

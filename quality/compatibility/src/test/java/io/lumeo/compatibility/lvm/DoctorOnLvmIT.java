@@ -289,7 +289,7 @@ class DoctorOnLvmIT {
     var left = guest.examine().problems();
     assertThat(REPAIRED)
         .filteredOn(code -> find(left, code, subject(code)).isPresent())
-        .as("not mended")
+        .as("not repaired")
         .isEmpty();
   }
 

@@ -17,8 +17,8 @@ record TroubleshootingGuide(Map<String, Section> sections) {
 
   /// One failure scenario.
   ///
-  /// @param trouble the problem code; empty if `doctor` does not detect it
-  record Section(String trouble, List<ExecutableDocPage.Step> steps) {
+  /// @param problemCode the problem code; empty if `doctor` does not detect it
+  record Section(String problemCode, List<ExecutableDocPage.Step> steps) {
     /// Returns whether the section has repair steps.
     boolean isFailure() {
       return !steps.isEmpty();

@@ -40,8 +40,8 @@ class TroubleshootingGuideIT {
   }
 
   /// @param make causes the failure in `vg` on the first disk; the second disk is free
-  /// @param mended asserts that the failure is repaired
-  private record Failure(Act make, Act mended) {}
+  /// @param repaired asserts that the failure is repaired
+  private record Failure(Act make, Act repaired) {}
 
   private Map<String, Failure> failures() {
     var failures = new TreeMap<String, Failure>();
@@ -185,12 +185,12 @@ class TroubleshootingGuideIT {
     disk = own.resolve("disk0");
     try (var guest = LvmGuest.boot(own, 600, 300)) {
       failure.make().on(guest);
-      checkDoctor(guest, section.trouble(), true);
+      checkDoctor(guest, section.problemCode(), true);
       for (var step : section.steps()) {
         run(guest, step);
       }
-      failure.mended().on(guest);
-      checkDoctor(guest, section.trouble(), false);
+      failure.repaired().on(guest);
+      checkDoctor(guest, section.problemCode(), false);
     }
   }
 
