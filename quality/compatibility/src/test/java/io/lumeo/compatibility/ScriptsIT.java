@@ -454,6 +454,6 @@ class ScriptsIT {
     program(programs.resolve("mvn"), "echo '" + tests + "1'");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
         .contains("4 tests passed, 0 failed, 2 skipped")
-        .endsWith("check: FAILED at: no test was skipped\n");
+        .endsWith("check: FAILED at: test results\n");
   }
 }
