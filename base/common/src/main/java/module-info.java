@@ -9,6 +9,7 @@ module io.lumeo.common {
   requires static transitive org.jspecify;
 
   exports io.lumeo.common.text;
+  exports io.lumeo.common.binary;
   exports io.lumeo.common.json;
   exports io.lumeo.common;
 }

@@ -1,13 +1,13 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.metadata.codec.BackupLogEntryCodec;
-import io.lumeo.cluster.metadata.codec.BinaryDecoder;
-import io.lumeo.cluster.metadata.codec.BinaryEncoder;
 import io.lumeo.cluster.metadata.codec.ProtocolRecordCodec;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 
 /// The binary codec for commands in the log: a type code followed by the components in order. The
 /// log outlives a release, so the meaning and layout of a type code must never change. Thread-safe.

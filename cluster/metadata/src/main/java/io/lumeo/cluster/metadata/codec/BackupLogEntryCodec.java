@@ -5,6 +5,8 @@ import io.lumeo.cluster.metadata.restore.OrphanExtent;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 import java.util.Objects;
 
 /// The codec for backup commands in the log, and for

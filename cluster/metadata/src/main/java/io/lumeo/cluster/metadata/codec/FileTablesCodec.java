@@ -11,6 +11,8 @@ import io.lumeo.cluster.metadata.files.MultipartUploadRow;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

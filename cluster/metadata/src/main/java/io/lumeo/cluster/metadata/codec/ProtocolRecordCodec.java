@@ -2,6 +2,8 @@ package io.lumeo.cluster.metadata.codec;
 
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 
 /// The codec for protocol records that are stored in the log or in a snapshot.
 public final class ProtocolRecordCodec {

@@ -2,6 +2,7 @@ package io.lumeo.cluster.metadata.codec;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.common.binary.BinaryEncoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.files;
 
-import io.lumeo.cluster.metadata.codec.BinaryDecoder;
-import io.lumeo.cluster.metadata.codec.BinaryEncoder;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;

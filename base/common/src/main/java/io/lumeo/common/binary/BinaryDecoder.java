@@ -1,4 +1,4 @@
-package io.lumeo.cluster.metadata.codec;
+package io.lumeo.common.binary;
 
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A decoder for the output of an [BinaryEncoder]. All read methods throw
-/// [IllegalArgumentException] on malformed input. Not thread-safe.
+/// A decoder for the output of a [BinaryEncoder]. All read methods throw [IllegalArgumentException]
+/// on malformed input. Not thread-safe.
 public final class BinaryDecoder {
   private final List<String> texts = new ArrayList<>();
   private byte[] bytes;
@@ -26,7 +26,7 @@ public final class BinaryDecoder {
   }
 
   /// Continues with the next bytes from the same encoder.
-  void resume(byte[] next) {
+  public void resume(byte[] next) {
     bytes = next;
     position = 0;
   }
@@ -63,7 +63,7 @@ public final class BinaryDecoder {
     return checkRange(number(), 2) == 1;
   }
 
-  @Nullable Boolean optionalFlag() {
+  public @Nullable Boolean optionalFlag() {
     return flag() ? Boolean.valueOf(flag()) : null;
   }
 
@@ -83,7 +83,7 @@ public final class BinaryDecoder {
     return text;
   }
 
-  byte[] bytes() {
+  public byte[] bytes() {
     int length = count();
     require(length <= bytes.length - position, "unexpected end of input");
     position += length;
@@ -98,7 +98,7 @@ public final class BinaryDecoder {
     }
   }
 
-  @Nullable String optionalText() {
+  public @Nullable String optionalText() {
     return flag() ? text() : null;
   }
 
@@ -123,7 +123,7 @@ public final class BinaryDecoder {
     return list(this::text);
   }
 
-  SortedSet<String> sortedTexts() {
+  public SortedSet<String> sortedTexts() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(texts()));
   }
 

@@ -1,4 +1,4 @@
-package io.lumeo.cluster.metadata.codec;
+package io.lumeo.common.binary;
 
 import io.lumeo.common.json.Json;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +20,9 @@ public final class BinaryEncoder {
   private byte[] bytes = new byte[64];
   private int size;
 
+  /// Creates an empty encoder.
+  public BinaryEncoder() {}
+
   /// Writes a varint. Negative numbers take ten bytes.
   public BinaryEncoder number(long value) {
     ensureCapacity(MAX_NUMBER_BYTES);
@@ -35,7 +38,7 @@ public final class BinaryEncoder {
     return number(value ? 1 : 0);
   }
 
-  BinaryEncoder optionalFlag(@Nullable Boolean value) {
+  public BinaryEncoder optionalFlag(@Nullable Boolean value) {
     return value == null ? flag(false) : flag(true).flag(value);
   }
 
@@ -58,7 +61,7 @@ public final class BinaryEncoder {
     return this;
   }
 
-  BinaryEncoder bytes(byte[] value) {
+  public BinaryEncoder bytes(byte[] value) {
     number(value.length);
     ensureCapacity(value.length);
     System.arraycopy(value, 0, bytes, size, value.length);
@@ -71,7 +74,7 @@ public final class BinaryEncoder {
     return bytes(Json.write(value));
   }
 
-  BinaryEncoder optionalText(@Nullable String value) {
+  public BinaryEncoder optionalText(@Nullable String value) {
     return value == null ? flag(false) : flag(true).text(value);
   }
 
@@ -93,7 +96,7 @@ public final class BinaryEncoder {
     return list(values, this::number);
   }
 
-  int size() {
+  public int size() {
     return size;
   }
 
