@@ -4,9 +4,10 @@ import io.lumeo.cluster.protocol.EventLoop;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
+import java.util.Comparator;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -41,6 +42,12 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
   private final LongSupplier clock;
   private final Consumer<Throwable> onFatal;
   private volatile boolean stopped;
+
+  // Guarded by `scheduled`.
+  private final TreeSet<ScheduledTask> scheduled = new TreeSet<>(ScheduledTask.ORDER);
+  private long scheduledCount;
+  private @Nullable Future<?> alarm;
+  private long alarmNanos;
 
   /// Creates a loop.
   ///
@@ -102,9 +109,14 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
 
   @Override
   public Timer schedule(Duration delay, Runnable task) {
-    var timer = new ScheduledTask(nanos() + delay.toNanos(), task);
-    timer.sleep(delay.toNanos());
-    return timer;
+    synchronized (scheduled) {
+      var timer = new ScheduledTask(nanos() + delay.toNanos(), scheduledCount++, task);
+      scheduled.add(timer);
+      if (alarm == null || timer.dueNanos() - alarmNanos < 0) {
+        resetAlarm();
+      }
+      return () -> cancel(timer);
+    }
   }
 
   @Override
@@ -167,40 +179,48 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
     } while (!tasks.isEmpty() && running.compareAndSet(false, true));
   }
 
+  /// Leaves the alarm set. Nearly all timers are request timeouts that are canceled, and setting an
+  /// alarm for each would wake the timer thread once per request.
+  private void cancel(ScheduledTask timer) {
+    synchronized (scheduled) {
+      scheduled.remove(timer);
+    }
+  }
+
+  private void runDueTasks() {
+    long now = nanos();
+    for (var due = pollDue(now); due != null && !stopped; due = pollDue(now)) {
+      due.task().run();
+    }
+  }
+
+  /// Removes the first task that is due. If there is none, sets the alarm for the next one.
+  private @Nullable ScheduledTask pollDue(long now) {
+    synchronized (scheduled) {
+      if (!scheduled.isEmpty() && scheduled.first().dueNanos() - now <= 0) {
+        return scheduled.pollFirst();
+      }
+      resetAlarm();
+      return null;
+    }
+  }
+
+  private void resetAlarm() {
+    if (alarm != null) {
+      alarm.cancel(false);
+      alarm = null;
+    }
+    if (!scheduled.isEmpty()) {
+      alarmNanos = scheduled.first().dueNanos();
+      alarm =
+          timers.schedule(
+              () -> execute(this::runDueTasks), alarmNanos - nanos(), TimeUnit.NANOSECONDS);
+    }
+  }
+
   /// A task that waits until the loop's clock has reached its time.
-  private final class ScheduledTask implements Timer {
-    private final long dueNanos;
-    private final Runnable task;
-    private volatile @Nullable Future<?> sleeping;
-
-    /// A task may be canceled while it is already queued.
-    private volatile boolean canceled;
-
-    ScheduledTask(long dueNanos, Runnable task) {
-      this.dueNanos = dueNanos;
-      this.task = task;
-    }
-
-    void sleep(long nanos) {
-      sleeping = timers.schedule(() -> execute(this::wake), nanos, TimeUnit.NANOSECONDS);
-    }
-
-    private void wake() {
-      if (canceled) {
-        return;
-      }
-      long leftNanos = dueNanos - nanos();
-      if (leftNanos > 0) {
-        sleep(leftNanos);
-      } else {
-        task.run();
-      }
-    }
-
-    @Override
-    public void cancel() {
-      canceled = true;
-      Objects.requireNonNull(sleeping).cancel(false);
-    }
+  private record ScheduledTask(long dueNanos, long number, Runnable task) {
+    static final Comparator<ScheduledTask> ORDER =
+        Comparator.comparingLong(ScheduledTask::dueNanos).thenComparingLong(ScheduledTask::number);
   }
 }

@@ -104,6 +104,26 @@ class SerialEventLoopTest {
   }
 
   @Test
+  void timersRunInTheOrderOfTheirDeadlinesAlthoughALaterOneWasSetFirst() {
+    var clock = new AtomicLong();
+    try (var manual = new SerialEventLoop("manual", clock::get, bug::complete)) {
+      var ran = new CopyOnWriteArrayList<String>();
+      var last = new CompletableFuture<Boolean>();
+      manual.schedule(Duration.ofDays(1), () -> ran.add("not due"));
+      manual.schedule(Duration.ofMillis(4), () -> last.complete(true));
+      manual.schedule(Duration.ofMillis(3), () -> ran.add("second"));
+      manual.schedule(Duration.ofMillis(3), () -> ran.add("third"));
+      manual.schedule(Duration.ofMillis(2), () -> ran.add("first"));
+      manual.schedule(Duration.ofMillis(1), () -> ran.add("canceled")).cancel();
+
+      clock.set(Duration.ofSeconds(1).toNanos());
+
+      last.join();
+      assertThat(ran).containsExactly("first", "second", "third");
+    }
+  }
+
+  @Test
   void aBlockingTaskGivesItsValueOrItsFailure() {
     assertThat(loop.runBlocking(() -> 7).join()).isEqualTo(7);
     var failed =
