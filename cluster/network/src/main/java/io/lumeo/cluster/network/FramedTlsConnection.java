@@ -156,6 +156,11 @@ final class FramedTlsConnection {
     return RpcFrame.read(input, chain.isEmpty() ? MAX_ANONYMOUS_BYTES : MAX_FRAME_BYTES);
   }
 
+  /// Whether the beginning of another frame has been received and decrypted.
+  boolean hasBufferedInput() throws IOException {
+    return input.available() > 0;
+  }
+
   /// Writes a frame, which may stay in a buffer until [#flush].
   void write(RpcFrame frame) throws IOException {
     socket.cork();

@@ -11,24 +11,34 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /// The client side of an RPC connection. One thread connects and writes, and another reads, so
 /// callers never block on the peer. A failure is permanent.
+///
+/// On an idle connection the caller writes a small request itself, which saves a thread switch.
+/// That cannot block: every earlier request has been answered, so the socket's send buffer is
+/// empty.
 final class RpcClientConnection {
   static final String STOPPING = "this process is stopping";
 
   /// A connection with no reply for this long is closed at the next timeout, because TCP may take
   /// minutes to retransmit after a partition.
   private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
+
+  /// The largest request that a caller writes: half of Linux's initial TCP send buffer.
+  private static final int MAX_DIRECT_BYTES = 8 << 10;
 
   private static final class PendingCall {
     final long id;
@@ -55,6 +65,11 @@ final class RpcClientConnection {
   /// Ids, so that a request that has timed out holds no memory while the peer reads nothing.
   private final BlockingQueue<Long> unsent = new LinkedBlockingQueue<>();
 
+  /// The requests that are queued, or written and not answered. Includes those that timed out.
+  private final AtomicInteger unanswered = new AtomicInteger();
+
+  private final ReentrantLock writing = new ReentrantLock();
+  private volatile @Nullable FramedTlsConnection established;
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
 
   /// When the first request since the last reply was written, in the loop's nanoseconds.
@@ -83,7 +98,9 @@ final class RpcClientConnection {
     long id = call.id;
     call.timer = loop.schedule(timeout, () -> timeOut(call, timeout));
     waiting.put(id, call);
-    unsent.add(id);
+    if (unanswered.getAndIncrement() > 0 || !tryWriteDirectly(call)) {
+      unsent.add(id);
+    }
     var cause = failure.get();
     if (cause != null) {
       failWaiting(cause);
@@ -107,15 +124,25 @@ final class RpcClientConnection {
     try {
       var connection = FramedTlsConnection.connect(socket, address, tls);
       Thread.ofPlatform().daemon().name("from-" + address).start(() -> read(connection));
+      established = connection;
       while (!hasFailed()) {
         var call = waiting.get(unsent.take());
-        if (call != null) {
-          write(connection, call);
-        }
-        if (unsent.isEmpty()) {
-          connection.flush();
+        var frame = call == null ? null : encodeOrFail(connection, call);
+        writing.lock();
+        try {
+          if (frame == null) {
+            unanswered.decrementAndGet();
+          } else {
+            write(connection, frame);
+          }
+          if (unsent.isEmpty()) {
+            connection.flush();
+          }
+        } finally {
+          writing.unlock();
         }
       }
+
     } catch (IOException | InterruptedException e) {
       fail(describe(e));
     } catch (RuntimeException | Error bug) {
@@ -123,34 +150,64 @@ final class RpcClientConnection {
     }
   }
 
-  private void write(FramedTlsConnection connection, PendingCall call) throws IOException {
-    if (revoked.isRevoked(connection.subject())) {
-      throw new SSLPeerUnverifiedException(ClusterTrustManager.REVOKED);
+  /// Returns false if the request must be left to the writer thread.
+  private boolean tryWriteDirectly(PendingCall call) {
+    var connection = established;
+    if (connection == null || refusal(connection, call).isPresent()) {
+      return false;
+    }
+    var frame = encode(connection, call);
+    if (frame.size() > MAX_DIRECT_BYTES || !writing.tryLock()) {
+      return false;
+    }
+    try {
+      write(connection, frame);
+      connection.flush();
+    } catch (IOException e) {
+      fail(describe(e));
+    } finally {
+      writing.unlock();
+    }
+    return true;
+  }
+
+  private @Nullable RpcFrame encodeOrFail(FramedTlsConnection connection, PendingCall call) {
+    var refusal = refusal(connection, call);
+    refusal.ifPresent(reason -> fail(call, unreachable(reason)));
+    return refusal.isPresent() ? null : encode(connection, call);
+  }
+
+  /// Returns the reason why the peer must not get this request.
+  private static Optional<String> refusal(FramedTlsConnection connection, PendingCall call) {
+    if (call.request == null) {
+      return Optional.empty();
     }
     var role = connection.peer().role();
-    var request = call.request;
-    if (request != null && !RpcAccessPolicy.mayServe(role, request)) {
-      fail(
-          call,
-          unreachable(
-              "a %s listens at that address; check the address"
-                  .formatted(JsonRecordMapper.enumName(role))));
-      return;
+    if (!RpcAccessPolicy.mayServe(role, call.request)) {
+      return Optional.of(
+          "a %s listens at that address; check the address"
+              .formatted(JsonRecordMapper.enumName(role)));
     }
-    var conflict = connection.versionConflict();
-    if (request != null && conflict.isPresent()) {
-      var software = connection.handshake().software();
-      fail(call, unreachable("it runs %s: %s".formatted(software, conflict.get())));
-      return;
+    return connection
+        .versionConflict()
+        .map(conflict -> "it runs %s: %s".formatted(connection.handshake().software(), conflict));
+  }
+
+  private static RpcFrame encode(FramedTlsConnection connection, PendingCall call) {
+    return call.request == null
+        // Every version rejects this non-request, and any reply is sufficient.
+        ? RpcMessageCodec.reply(call.id, Ack.OK, WireSchema.CURRENT)
+        : RpcMessageCodec.request(call.id, call.request, connection.schema());
+  }
+
+  private void write(FramedTlsConnection connection, RpcFrame frame) throws IOException {
+    if (revoked.isRevoked(connection.subject())) {
+      throw new SSLPeerUnverifiedException(ClusterTrustManager.REVOKED);
     }
     if (awaitingReplySince.get() == null) {
       awaitingReplySince.set(loop.nanos());
     }
-    connection.write(
-        request == null
-            // Every version rejects this non-request, and any reply is sufficient.
-            ? RpcMessageCodec.reply(call.id, Ack.OK, WireSchema.CURRENT)
-            : RpcMessageCodec.request(call.id, request, connection.schema()));
+    connection.write(frame);
   }
 
   private void read(FramedTlsConnection connection) {
@@ -158,6 +215,7 @@ final class RpcClientConnection {
       while (true) {
         var frame = connection.read();
         awaitingReplySince.set(null);
+        unanswered.decrementAndGet();
         var call = waiting.get(frame.id());
         if (call != null) {
           onReply(connection, call, frame);

@@ -11,14 +11,21 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.net.SocketException;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /// The server side of an RPC connection. It stops reading while too many bytes are pending, so a
 /// peer that does not read uses bounded memory and delays no other peer.
+///
+/// The thread that reads the requests also writes the replies that are ready at once, which saves a
+/// thread switch. It may block there, because that delays only this peer. A second thread writes
+/// the other replies.
 final class RpcServerConnection {
   /// The bytes of requests and replies that a connection may have under way.
   private static final int WINDOW_BYTES = FramedTlsConnection.MAX_FRAME_BYTES;
@@ -35,7 +42,13 @@ final class RpcServerConnection {
   private final RevocationList revoked;
   private final Semaphore window = new Semaphore(WINDOW_BYTES);
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
+  private final ReentrantLock writing = new ReentrantLock();
+  private final Thread reader = Thread.currentThread();
 
+  /// Confined to the reader.
+  private final Queue<Reply> immediateReplies = new ArrayDeque<>();
+
+  /// Must be called on the thread that will call [#run].
   RpcServerConnection(
       EventLoop loop,
       RpcHandler service,
@@ -55,10 +68,13 @@ final class RpcServerConnection {
         Thread.ofPlatform()
             .daemon()
             .name("to-" + socket.getRemoteSocketAddress())
-            .start(this::write);
+            .start(this::writeQueuedReplies);
     try {
       while (true) {
         dispatch(connection.read());
+        if (!connection.hasBufferedInput()) {
+          writeImmediateReplies();
+        }
       }
     } finally {
       socket.abort();
@@ -73,7 +89,7 @@ final class RpcServerConnection {
       requireNoConflict();
       request = authorize(RpcMessageCodec.request(frame));
     } catch (ClusterException refusal) {
-      replies.add(new Reply(() -> RpcMessageCodec.failure(id, refusal), admit(0)));
+      send(() -> RpcMessageCodec.failure(id, refusal), admit(0));
       return;
     }
     int weight =
@@ -81,10 +97,13 @@ final class RpcServerConnection {
     loop.execute(() ->
         loop.onComplete(
             service.handle(connection.peer(), request),
-            reply ->
-                replies.add(
-                    new Reply(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight)),
-            failure -> replies.add(new Reply(() -> RpcMessageCodec.failure(id, failure), weight))));
+            reply -> send(() -> RpcMessageCodec.reply(id, reply, connection.schema()), weight),
+            failure -> send(() -> RpcMessageCodec.failure(id, failure), weight)));
+  }
+
+  private void send(Supplier<RpcFrame> frame, int weight) {
+    (Thread.currentThread().equals(reader) ? immediateReplies : replies)
+        .add(new Reply(frame, weight));
   }
 
   /// `UNREACHABLE`, so that the caller goes on to another node, as if this one were down.
@@ -135,6 +154,9 @@ final class RpcServerConnection {
         connection.peer().role() == PeerIdentity.Role.ANONYMOUS
             ? WINDOW_BYTES
             : Math.clamp(bytes, MIN_REQUEST_BYTES, WINDOW_BYTES);
+    if (window.availablePermits() < weight) {
+      writeImmediateReplies(); // they hold capacity
+    }
     while (!window.tryAcquire(weight, 1, TimeUnit.SECONDS)) {
       if (socket.isClosed()) {
         throw new SocketException("the connection was closed");
@@ -143,21 +165,50 @@ final class RpcServerConnection {
     return weight;
   }
 
-  private void write() {
+  private void writeImmediateReplies() throws IOException {
+    if (!immediateReplies.isEmpty() && writing.tryLock()) {
+      try {
+        writeAll(immediateReplies);
+      } finally {
+        writing.unlock();
+      }
+    } else {
+      replies.addAll(immediateReplies);
+      immediateReplies.clear();
+    }
+  }
+
+  private void writeQueuedReplies() {
     try {
       while (true) {
-        var reply = replies.take();
-        connection.write(reply.frame().get());
-        window.release(reply.weight());
-        if (replies.isEmpty()) {
-          connection.flush();
+        var first = replies.take();
+
+        writing.lock();
+        try {
+          write(first);
+          writeAll(replies);
+        } finally {
+          writing.unlock();
         }
       }
+
     } catch (IOException | InterruptedException _) {
       // The reader then fails too, and reports it.
       socket.abort();
     } catch (RuntimeException | Error bug) {
       loop.fatal(bug);
     }
+  }
+
+  private void writeAll(Queue<Reply> queue) throws IOException {
+    for (var reply = queue.poll(); reply != null; reply = queue.poll()) {
+      write(reply);
+    }
+    connection.flush();
+  }
+
+  private void write(Reply reply) throws IOException {
+    connection.write(reply.frame().get());
+    window.release(reply.weight());
   }
 }

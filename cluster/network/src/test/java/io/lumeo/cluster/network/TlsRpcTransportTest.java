@@ -306,6 +306,55 @@ class TlsRpcTransportTest {
     }
   }
 
+  /// Each request has timed out before the next, so none is pending although the socket fills.
+  @Test
+  void aCallerNeverBlocksOnAServerThatHasStoppedReading() throws IOException {
+    var resume = new CompletableFuture<Ack>();
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) -> completedFuture(request.equals(PING) ? Ack.OK : resume.join()));
+    var write = new DatanodeRequest.Write(1, 1, 1, 0, MemorySegment.ofArray(new byte[8000]), false);
+    try (var loop = new SerialEventLoop("caller", resume::completeExceptionally);
+        var caller = new TlsRpcTransport(loop, nodes.enroll(Role.GATEWAY, "g2"))) {
+      caller.call(address, PING, HANG).join();
+
+      for (int i = 0; i < 2000; i++) {
+        assertThat(failureOf(caller.call(address, write, Duration.ofNanos(100_000))).code())
+            .isEqualTo(Code.UNREACHABLE);
+      }
+    } finally {
+      resume.complete(Ack.OK);
+    }
+  }
+
+  @Test
+  void requestsKeepTheirOrderWhetherTheCallerOrTheWriterThreadSendsThem() throws IOException {
+    var sequences = new CopyOnWriteArrayList<Long>();
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) -> {
+              sequences.add(((DatanodeRequest.Write) request).sequence());
+              return completedFuture(Ack.OK);
+            });
+    var random = new Random(1);
+    var data = MemorySegment.ofArray(new byte[20_000]);
+
+    for (int n = 1; n <= 600; n++) {
+      var write =
+          new DatanodeRequest.Write(1, 1, n, 0, data.asSlice(random.nextInt(20_000)), false);
+      var reply = gateway.call(address, write, HANG);
+      if (n % 3 == 0) {
+        reply.join();
+      }
+    }
+
+    assertThat(sequences).hasSize(600).isSorted();
+  }
+
   @Test
   void aPeerThatReadsNothingIsServedOnlyAWindowAndDelaysNoOther() throws IOException {
     int length = 16 << 20;
