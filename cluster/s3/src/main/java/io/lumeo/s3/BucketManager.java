@@ -3,7 +3,6 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
@@ -181,7 +180,7 @@ public final class BucketManager {
   ///
   /// @throws IOException if the request to the masters fails
   public boolean keepsVersions(String bucket) throws IOException {
-    return DirectoryStorageRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
+    return files.rule(bucket + "/").keepVersions().isPositive();
   }
 
   /// Leftover uploads would use space for a week and reappear in a new bucket of the same name.

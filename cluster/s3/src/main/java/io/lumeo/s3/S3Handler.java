@@ -2,6 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.RequestLog;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.HttpServerExchange;
@@ -14,6 +15,7 @@ import java.io.OutputStream;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates and routes S3 requests, and converts failures to S3 error responses.
@@ -22,8 +24,7 @@ final class S3Handler implements HttpServer.Handler {
 
   private final InstantSource clock;
   private final @Nullable String domain;
-  private final AccessKeyStore keys;
-  private final S3Router router;
+  private final VersionedFileStore store;
   private final RequestLog log;
   private final S3AdmissionController admission =
       new S3AdmissionController(32, 24, Duration.ofSeconds(30), System::nanoTime);
@@ -34,8 +35,7 @@ final class S3Handler implements HttpServer.Handler {
     this.log = log;
     this.domain = domain;
     this.clock = clock;
-    this.keys = new AccessKeyStore(files, clock);
-    this.router = new S3Router(files, clock);
+    this.store = files;
   }
 
   @Override
@@ -102,8 +102,12 @@ final class S3Handler implements HttpServer.Handler {
     var request = signed.withQueryHeaders().toPathStyle(domain);
     logger.onParsed(request);
     var signature = AwsSignatureV4.parse(signed, clock.instant());
+    var names = request.path().substring(1).split("/", 2);
+    var key = names.length == 2 ? names[1] : "";
+    var files = prefetch(signature.keyId(), names[0], key);
     var issued =
-        keys.findValid(signature.keyId())
+        new AccessKeyStore(files, clock)
+            .findValid(signature.keyId())
             .orElseThrow(() ->
                 Code.INVALID_ACCESS_KEY_ID.exception(
                     "the access key is unknown, revoked, expired, or suspended after a restore"));
@@ -114,15 +118,26 @@ final class S3Handler implements HttpServer.Handler {
     exchange.setTransferListener(slowClientDetector);
     exchange.onClose(
         admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect));
-    var names = request.path().substring(1).split("/", 2);
-    var key = names.length == 2 ? names[1] : "";
-    return router.dispatch(
-        new S3RequestContext(
-            request,
-            issued.key(),
-            names[0],
-            key,
-            new VerifyingPayloadStream(request, chain),
-            logger));
+    return new S3Router(files, clock)
+        .dispatch(
+            new S3RequestContext(
+                request,
+                issued.key(),
+                names[0],
+                key,
+                new VerifyingPayloadStream(request, chain),
+                logger));
+  }
+
+  /// Fetches all metadata that a typical request needs. It is read after the request has arrived
+  /// and serves only this request, so reads stay linearizable.
+  private VersionedFileStore prefetch(String keyId, String bucket, String key) throws IOException {
+    return store.prefetch(
+        bucket + "/" + key,
+        bucket + "/",
+        List.of(
+            S3PropertyKeys.KEY + keyId,
+            S3PropertyKeys.BUCKET + bucket,
+            S3PropertyKeys.VERSIONING + bucket));
   }
 }

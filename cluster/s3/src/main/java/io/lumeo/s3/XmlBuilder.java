@@ -45,17 +45,19 @@ final class XmlBuilder {
   }
 
   XmlBuilder add(XmlBuilder child) {
-    content.append(child);
+    child.appendTo(content);
     return this;
   }
 
   byte[] toBytes() {
-    return ("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n" + this).getBytes(UTF_8);
+    return appendTo(new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
+        .toString()
+        .getBytes(UTF_8);
   }
 
-  @Override
-  public String toString() {
-    return "<" + name + attributes + ">" + content + "</" + name + ">";
+  private StringBuilder appendTo(StringBuilder xml) {
+    xml.append('<').append(name).append(attributes).append('>');
+    return xml.append(content).append("</").append(name).append('>');
   }
 
   /// XML 1.0 cannot represent most control characters; clients that expect them in keys use
@@ -67,7 +69,13 @@ final class XmlBuilder {
         case '&' -> content.append("&amp;");
         case '<' -> content.append("&lt;");
         case '>' -> content.append("&gt;");
-        default -> content.append(next < ' ' ? "&#" + (int) next + ";" : next);
+        default -> {
+          if (next < ' ') {
+            content.append("&#").append((int) next).append(';');
+          } else {
+            content.append(next);
+          }
+        }
       }
     }
   }

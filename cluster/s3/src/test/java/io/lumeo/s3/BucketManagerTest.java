@@ -58,7 +58,7 @@ class BucketManagerTest {
             (_, method, _) ->
                 switch (method.getName()) {
                   case "property" -> Optional.empty();
-                  case "rules" -> List.of(DirectoryStorageRule.DEFAULT);
+                  case "rule" -> DirectoryStorageRule.DEFAULT;
                   case "list" ->
                       new FileListingPage(
                           RecordSamples.of(FileVersion.class), List.of(), null, false);

@@ -36,7 +36,8 @@ class HostileS3InputTest {
   @Test
   void aKeyCannotWriteXml() throws IOException {
     var key = "</k><k>&amp;]]>\r\n键";
-    assertThat(parse(new XmlBuilder("a").add("k", key).toString()).text("k")).hasValue(key);
+    assertThat(parse(new String(new XmlBuilder("a").add("k", key).toBytes(), UTF_8)).text("k"))
+        .hasValue(key);
   }
 
   @Test

@@ -82,6 +82,7 @@ public final class AsyncFileClient {
     return new PendingUpload(context, this::writer);
   }
 
+  /// Creates a reader. May be called from any thread.
   public FileVersionReader reader(long version) {
     return new FileVersionReader(context, reader, version);
   }

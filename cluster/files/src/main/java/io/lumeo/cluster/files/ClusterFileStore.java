@@ -55,6 +55,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   private final AsyncFileClient client;
   private final EventLoopBridge bridge;
   private final Runnable onClose;
+  private final PrefetchedAnswers prefetched;
 
   /// Creates a store on the loop of a running gateway. Closing the store does not stop the loop.
   public ClusterFileStore(AsyncFileClient client) {
@@ -62,9 +63,18 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private ClusterFileStore(AsyncFileClient client, Runnable onClose) {
+    this(client, new EventLoopBridge(client.loop()), onClose, new PrefetchedAnswers());
+  }
+
+  private ClusterFileStore(
+      AsyncFileClient client,
+      EventLoopBridge bridge,
+      Runnable onClose,
+      PrefetchedAnswers prefetched) {
     this.client = client;
-    this.bridge = new EventLoopBridge(client.loop());
+    this.bridge = bridge;
     this.onClose = onClose;
+    this.prefetched = prefetched;
   }
 
   /// Opens a store with an embedded gateway that does not listen, for commands and tests.
@@ -123,6 +133,21 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   @Override
   public Optional<FileVersion> head(String path) throws IOException {
     return Optional.ofNullable(call(new ClusterFileRequest.Head(path)).version());
+  }
+
+  @Override
+  public VersionedFileStore prefetch(String path, String directory, List<String> properties)
+      throws IOException {
+    var request = new ClusterFileRequest.Prefetch(path, directory, properties);
+    try {
+      return new ClusterFileStore(
+          client, bridge, onClose, new PrefetchedAnswers(request, call(request)));
+    } catch (ClusterException e) {
+      if (e.code() != Code.INVALID) {
+        throw e;
+      }
+      return this; // the leader runs protocol 1.1, and answers the queries one by one
+    }
   }
 
   @Override
@@ -329,6 +354,12 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   @Override
+  public DirectoryStorageRule rule(String path) throws IOException {
+    var rule = prefetched.takeRule(path);
+    return rule != null ? rule : DirectoryStorageRule.of(path, rules());
+  }
+
+  @Override
   public void setRule(DirectoryStorageRule rule) throws IOException {
     change(new ClusterFileChange.SetRule(rule));
   }
@@ -439,6 +470,7 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
       long expectedBytes,
       Supplier<Function<ClusterFileChange.UploadContent, ClusterFileChange>> atEnd)
       throws IOException {
+    prefetched.clear();
     var redundancy = bridge.call(() -> client.rule(name.path())).redundancy();
     var pendingUpload = bridge.call(() -> completedFuture(client.newUpload()));
     var digest = EtagCalculator.digest();
@@ -514,8 +546,13 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
     return upload(id).orElseThrow(() -> MultipartUpload.notFound(id));
   }
 
-  private FileVersionReader reader(FileVersion file) throws IOException {
-    return bridge.call(() -> completedFuture(client.reader(file.id())));
+  private FileVersionReader reader(FileVersion file) {
+    var reader = client.reader(file.id());
+    var spans = prefetched.take(new ClusterFileRequest.LocateSpans(file.id(), 0));
+    if (spans != null) {
+      reader.cache(spans);
+    }
+    return reader;
   }
 
   private int windowBytes() {
@@ -523,10 +560,16 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   private <R extends Record> R call(ClusterFileRequest<R> request) throws IOException {
+    var answer = prefetched.take(request);
+    if (answer != null) {
+      return answer;
+    }
+    prefetched.clear(); // later answers must not be older than this one
     return bridge.call(() -> client.call(request));
   }
 
   private ClusterFileRequest.ChangeReply change(ClusterFileChange change) throws IOException {
+    prefetched.clear();
     return bridge.call(() -> client.change(change));
   }
 }

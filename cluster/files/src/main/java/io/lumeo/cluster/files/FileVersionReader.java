@@ -72,6 +72,13 @@ public final class FileVersionReader {
         .thenApply(_ -> defects);
   }
 
+  /// Replaces the known locations. Before the first read, it may be called from any thread.
+  void cache(ClusterFileRequest.SpanPage page) {
+    cachedChunks.clear();
+    ChecksummedFileChunk.of(page, context.geometry())
+        .forEach(it -> cachedChunks.put(it.position(), it));
+  }
+
   /// Applies `work` to all chunks of a range, concurrently within each page.
   private CompletableFuture<Ack> forEachChunk(
       long position, long end, Function<ChecksummedFileChunk, CompletableFuture<?>> work) {
@@ -127,9 +134,7 @@ public final class FileVersionReader {
     return context
         .callMaster(new ClusterFileRequest.LocateSpans(version, position))
         .thenCompose(page -> {
-          cachedChunks.clear();
-          ChecksummedFileChunk.of(page, context.geometry())
-              .forEach(it -> cachedChunks.put(it.position(), it));
+          cache(page);
           var chunk = cachedChunkAt(position);
           return chunk != null
               ? completedFuture(chunk)

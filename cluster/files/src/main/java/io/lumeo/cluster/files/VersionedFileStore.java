@@ -54,6 +54,17 @@ public interface VersionedFileStore {
   /// @throws IOException if no leader responds
   Optional<FileVersion> head(String path) throws IOException;
 
+  /// Fetches in one round trip what serving a file takes, and returns a view of this store that has
+  /// the answers: [#head] of `path` and the location of its data, the [#rule] of `directory`, and
+  /// each [#property].
+  ///
+  /// Use the view for one client request, on one thread. It gives each answer once. The first call
+  /// that must go to the masters discards the rest, so the view never returns to an older state.
+  ///
+  /// @throws IOException if no leader responds
+  VersionedFileStore prefetch(String path, String directory, List<String> properties)
+      throws IOException;
+
   /// The version or delete marker with this id.
   ///
   /// @throws IOException if no leader responds
@@ -156,6 +167,11 @@ public interface VersionedFileStore {
   ///
   /// @throws IOException if no leader responds
   List<DirectoryStorageRule> rules() throws IOException;
+
+  /// The rule that applies to a path.
+  ///
+  /// @throws IOException if no leader responds
+  DirectoryStorageRule rule(String path) throws IOException;
 
   /// Creates or replaces a directory rule.
   ///

@@ -172,6 +172,11 @@ public final class FileMetadataView {
     return List.copyOf(files.rules.values());
   }
 
+  /// Returns the rule with the longest matching prefix.
+  public DirectoryStorageRule rule(String path) {
+    return files.rule(path);
+  }
+
   public Optional<String> property(String key) {
     return Optional.ofNullable(files.properties.get(key));
   }

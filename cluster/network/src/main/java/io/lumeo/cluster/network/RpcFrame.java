@@ -31,7 +31,9 @@ record RpcFrame(Kind kind, long id, byte[] body, MemorySegment data) {
     FLUSH,
     READ,
     DONE,
-    DATA
+    DATA,
+    /// A page of a file listing, packed by [FileListingCodec]. Since protocol 1.2.
+    LISTING
   }
 
   private static final List<Kind> KINDS = List.of(Kind.values());

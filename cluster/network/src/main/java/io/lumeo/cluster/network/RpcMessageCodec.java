@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.SoftwareVersion;
+import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -23,8 +24,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Turns requests and replies into frames and back. The five messages of the data path are packed
-/// by hand. All others are JSON by [JsonRecordMapper], with a `MemorySegment` as the frame's data.
+/// Turns requests and replies into frames and back. The five messages of the data path and file
+/// listings are packed by hand. All others are JSON by [JsonRecordMapper], with a `MemorySegment`
+/// as the frame's data.
 final class RpcMessageCodec {
   private static final byte[] EMPTY = {};
   private static final String REQUEST = "request";
@@ -106,7 +108,7 @@ final class RpcMessageCodec {
           }
           yield (ClusterRequest<?>) bind(fields, frame, type);
         }
-        case FAILURE, DONE, DATA -> throw decodeError("it is a reply");
+        case FAILURE, DONE, DATA, LISTING -> throw decodeError("it is a reply");
       };
     } catch (BufferUnderflowException _) {
       throw decodeError("it is too short");
@@ -120,6 +122,10 @@ final class RpcMessageCodec {
     if (reply instanceof DatanodeRequest.DataReply data) {
       return new RpcFrame(RpcFrame.Kind.DATA, id, EMPTY, data.bytes());
     }
+    if (reply instanceof FileListingPage page && schema.supports(RpcFrame.Kind.LISTING)) {
+      return new RpcFrame(
+          RpcFrame.Kind.LISTING, id, FileListingCodec.encode(page), RpcFrame.NO_DATA);
+    }
     return json(id, reply.getClass(), schema.fields(reply));
   }
 
@@ -132,6 +138,7 @@ final class RpcMessageCodec {
         switch (frame.kind()) {
           case DONE -> Ack.OK;
           case DATA -> new DatanodeRequest.DataReply(frame.data());
+          case LISTING -> listing(frame);
           case JSON -> bind(fields(frame), frame, type);
           case FAILURE -> {
             var failure = (Failure) bind(fields(frame), frame, Failure.class);
@@ -171,6 +178,14 @@ final class RpcMessageCodec {
   /// `DatanodeRequest.PrepareReplicas`
   static String name(Class<?> request) {
     return request.getNestHost().getSimpleName() + "." + request.getSimpleName();
+  }
+
+  private static FileListingPage listing(RpcFrame frame) throws ClusterException {
+    try {
+      return FileListingCodec.decode(frame.body());
+    } catch (IllegalArgumentException e) {
+      throw decodeError(e.getMessage());
+    }
   }
 
   private static byte[] pack(long... numbers) {

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +56,32 @@ class RpcMessageCodecTest {
             new DatanodeRequest.Read(1, 2, DatanodeRequest.CLOSED, 4, 5))) {
       assertSame(
           RpcMessageCodec.request(overTheWire(RpcMessageCodec.request(1, request))), request);
+    }
+  }
+
+  @Test
+  void aListingIsBinaryExceptForAPeerOfProtocol11() throws IOException {
+    var request = new ClusterFileRequest.ListFiles(WireFormat.LISTING_QUERY, false);
+    var binary = RpcMessageCodec.reply(1, WireFormat.LISTING, WireSchema.CURRENT);
+    var json =
+        RpcMessageCodec.reply(1, WireFormat.LISTING, WireSchema.of(new ProtocolVersion(1, 1)));
+
+    assertThat(binary.kind()).isEqualTo(RpcFrame.Kind.LISTING);
+    assertThat(json.kind()).isEqualTo(RpcFrame.Kind.JSON);
+    assertThat(RpcMessageCodec.reply(overTheWire(binary), request)).isEqualTo(WireFormat.LISTING);
+    assertThat(RpcMessageCodec.reply(overTheWire(json), request)).isEqualTo(WireFormat.LISTING);
+  }
+
+  @Test
+  void aTruncatedListingIsRefused() {
+    var request = new ClusterFileRequest.ListFiles(WireFormat.LISTING_QUERY, false);
+    var body = FileListingCodec.encode(WireFormat.LISTING);
+    for (int length = 0; length < body.length; length++) {
+      var frame =
+          new RpcFrame(RpcFrame.Kind.LISTING, 1, Arrays.copyOf(body, length), RpcFrame.NO_DATA);
+      assertThatThrownBy(() -> RpcMessageCodec.reply(frame, request))
+          .isInstanceOf(ClusterException.class)
+          .hasMessageContaining("cannot decode");
     }
   }
 

@@ -2,6 +2,9 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.EnumFallback;
 import java.io.ByteArrayOutputStream;
@@ -9,18 +12,41 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /// Describes all that this build can put on the wire, as lines that each state one fact. A later
 /// version is compatible if it only adds lines.
 final class WireFormat {
+  static final FileListingQuery LISTING_QUERY =
+      new FileListingQuery(FileListingQuery.Scope.VERSIONS, "a/", "/", "a/ä", 1, 2);
+
+  /// A page in which all fields differ.
+  static final FileListingPage LISTING =
+      new FileListingPage(
+          List.of(
+              new FileVersion(
+                  1,
+                  "a/ä",
+                  2,
+                  Instant.ofEpochSecond(3, 4),
+                  "etag",
+                  new TreeMap<>(Map.of("key", "value")),
+                  false,
+                  true)),
+          List.of("a/b/"),
+          LISTING_QUERY,
+          true);
+
   private final SortedSet<String> facts = new TreeSet<>();
   private final Set<Class<?>> seen = new HashSet<>();
 
@@ -47,6 +73,10 @@ final class WireFormat {
           RpcMessageCodec.name(packed.getClass()),
           HexFormat.of().formatHex(bytes.toByteArray()));
     }
+    format.add(
+        "frame",
+        RpcMessageCodec.name(FileListingPage.class),
+        HexFormat.of().formatHex(FileListingCodec.encode(LISTING)));
     return format.facts;
   }
 

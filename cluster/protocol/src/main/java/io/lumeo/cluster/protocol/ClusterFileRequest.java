@@ -41,6 +41,27 @@ public sealed interface ClusterFileRequest<R extends Record> extends ClusterRequ
 
   record VersionReply(@Nullable FileVersion version, boolean stale) {}
 
+  /// Combines the queries that serving one file takes, so that they cost one round trip and one
+  /// leadership check. Since protocol 1.2.
+  ///
+  /// @param directory the path whose rule is wanted
+  /// @param properties at most [#MAX_PROPERTIES] keys; further ones are ignored
+  record Prefetch(String path, String directory, List<String> properties)
+      implements ClusterFileRequest<PrefetchReply> {
+    public static final int MAX_PROPERTIES = 8;
+  }
+
+  /// The reply to a [Prefetch].
+  ///
+  /// @param version the latest version of the path
+  /// @param spans the first page of that version's spans
+  /// @param properties the value of each requested property, in order
+  record PrefetchReply(
+      @Nullable FileVersion version,
+      @Nullable SpanPage spans,
+      DirectoryStorageRule rule,
+      List<PropertyValue> properties) {}
+
   record ListFiles(FileListingQuery query, boolean stale)
       implements ClusterFileRequest<FileListingPage> {}
 

@@ -26,8 +26,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
 
   /// Returns a precondition that limits an upload to replacing the version that the user confirmed.
   FilePrecondition confirmReplace(String path) throws IOException {
-    if (!cluster.context().requester().prompts()
-        || !DirectoryStorageRule.of(path, files.rules()).keepVersions().isZero()) {
+    if (!cluster.context().requester().prompts() || !files.rule(path).keepVersions().isZero()) {
       return FilePrecondition.NONE;
     }
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
@@ -67,7 +66,7 @@ record FileChangePlanner(VersionedFileStore files, SelectedCluster cluster) {
     if (now || !file.latest()) {
       return purge(file, FileNameResolver.isId(name) ? List.of(file) : versions(file.path()));
     }
-    var keep = DirectoryStorageRule.of(file.path(), files.rules()).keepDeleted();
+    var keep = files.rule(file.path()).keepDeleted();
     if (keep.isZero()) {
       cluster
           .context()

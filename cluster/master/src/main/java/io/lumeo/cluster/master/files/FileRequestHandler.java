@@ -50,6 +50,7 @@ public final class FileRequestHandler {
     return switch (request) {
       case ClusterFileRequest.ApplyChange(var id, var change) -> change(id, change);
       case ClusterFileRequest.Head(var path) -> read(files -> versionReply(files.head(path)));
+      case ClusterFileRequest.Prefetch prefetch -> read(files -> prefetch(files, prefetch));
       case ClusterFileRequest.GetVersion(var id, _) ->
           read(files -> versionReply(files.version(id)));
       case ClusterFileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
@@ -111,6 +112,19 @@ public final class FileRequestHandler {
     return term.state().files().version(version).isPresent()
         ? execute(stateQuery)
         : read(stateQuery);
+  }
+
+  private static ClusterFileRequest.PrefetchReply prefetch(
+      FileMetadataView files, ClusterFileRequest.Prefetch request) throws ClusterException {
+    var version = files.head(request.path()).orElse(null);
+    return new ClusterFileRequest.PrefetchReply(
+        version,
+        version == null ? null : files.locate(version.id(), 0),
+        files.rule(request.directory()),
+        request.properties().stream()
+            .limit(ClusterFileRequest.Prefetch.MAX_PROPERTIES)
+            .map(key -> new ClusterFileRequest.PropertyValue(files.property(key).orElse(null)))
+            .toList());
   }
 
   private FileSegment beginAppend(FileMetadataView files, long id) throws ClusterException {

@@ -58,7 +58,7 @@ public final class FileMetadataTables {
   }
 
   /// Returns the rule with the longest matching prefix.
-  DirectoryStorageRule rule(String path) {
+  public DirectoryStorageRule rule(String path) {
     for (var bound = path; ; ) {
       var rule = requireNonNull(rules.floorEntry(bound)).getValue();
       if (path.startsWith(rule.prefix())) {

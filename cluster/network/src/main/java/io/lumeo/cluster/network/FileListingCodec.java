@@ -1,0 +1,62 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.files.FileListingPage;
+import io.lumeo.cluster.protocol.files.FileListingQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.common.binary.BinaryDecoder;
+import io.lumeo.common.binary.BinaryEncoder;
+import java.util.TreeMap;
+
+/// The binary encoding of a [FileListingPage]. In JSON, encoding and parsing would take most of the
+/// time of a listing.
+final class FileListingCodec {
+  private FileListingCodec() {}
+
+  static byte[] encode(FileListingPage page) {
+    var out = new BinaryEncoder();
+    out.list(page.files(), file -> write(out, file)).texts(page.directories());
+    var next = page.next();
+    out.flag(next != null);
+    if (next != null) {
+      out.json(next);
+    }
+    return out.flag(page.stale()).drain();
+  }
+
+  /// @throws IllegalArgumentException if the bytes are malformed
+  static FileListingPage decode(byte[] bytes) {
+    var in = new BinaryDecoder(bytes);
+    return new FileListingPage(
+        in.list(() -> readVersion(in)),
+        in.texts(),
+        in.flag() ? in.json(FileListingQuery.class) : null,
+        in.flag());
+  }
+
+  private static void write(BinaryEncoder out, FileVersion file) {
+    out.number(file.id()).text(file.path()).number(file.sizeBytes());
+    out.instant(file.modifiedAt()).text(file.etag());
+    out.list(file.metadata().entrySet(), entry -> out.text(entry.getKey()).text(entry.getValue()));
+    out.flag(file.deleteMarker()).flag(file.latest());
+  }
+
+  private static FileVersion readVersion(BinaryDecoder in) {
+    return new FileVersion(
+        in.number(),
+        in.text(),
+        in.number(),
+        in.instant(),
+        in.text(),
+        readMetadata(in),
+        in.flag(),
+        in.flag());
+  }
+
+  private static TreeMap<String, String> readMetadata(BinaryDecoder in) {
+    var metadata = new TreeMap<String, String>();
+    for (int left = in.count(); left > 0; left--) {
+      metadata.put(in.text(), in.text());
+    }
+    return metadata;
+  }
+}
