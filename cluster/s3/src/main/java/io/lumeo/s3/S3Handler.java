@@ -11,7 +11,6 @@ import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKeyStore;
 import io.lumeo.s3.auth.AwsSignatureV4;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -47,20 +46,12 @@ final class S3Handler implements HttpServer.Handler {
     logger.logResponse(response);
     received.exchange().onClose(() -> close(response));
     var httpResponse =
-        ApiResponse.streaming("", response.lengthBytes(), out -> write(response, out))
+        ApiResponse.streaming("", response.lengthBytes(), out -> response.body().transferTo(out))
             .withStatus(response.status());
     for (var header : response.headers().entrySet()) {
       httpResponse = httpResponse.withHeader(header.getKey(), header.getValue());
     }
     return httpResponse.withHeader("x-amz-request-id", received.id());
-  }
-
-  /// The flush starts the response: a failure then closes the connection, and S3 clients retry.
-  private static void write(S3Response response, OutputStream out) throws IOException {
-    if (response.lengthBytes() > 0) {
-      out.flush();
-      response.body().transferTo(out);
-    }
   }
 
   private static void close(S3Response response) {

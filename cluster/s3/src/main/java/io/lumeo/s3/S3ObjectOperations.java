@@ -5,9 +5,9 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.checksum.ChecksumAlgorithm;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,11 +92,12 @@ final class S3ObjectOperations {
   /// Fetches the first bytes now, so that an unreadable file causes an error response instead of a
   /// closed connection.
   private static InputStream prefetch(InputStream file) throws IOException {
-    var body = new BufferedInputStream(file);
+    var body = new PushbackInputStream(file);
     try {
-      body.mark(1);
-      var _ = body.read();
-      body.reset();
+      int first = body.read();
+      if (first >= 0) {
+        body.unread(first);
+      }
       return body;
     } catch (IOException e) {
       try (body) {

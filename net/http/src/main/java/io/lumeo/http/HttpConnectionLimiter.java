@@ -17,9 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.concurrent.Future;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -40,6 +39,8 @@ public final class HttpConnectionLimiter implements SocketOptions {
 
   private static final Logger LOG = System.getLogger(HttpConnectionLimiter.class.getName());
 
+  private static final int CHECKS_PER_TIMEOUT = 20;
+
   private final HttpLimits limits;
   private final Set<InetAddress> proxies;
   private final SequencedMap<Endpoints, Connection> connections = new LinkedHashMap<>();
@@ -47,6 +48,22 @@ public final class HttpConnectionLimiter implements SocketOptions {
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(
           1, Thread.ofPlatform().daemon().name("transfer-deadline").factory());
+
+  private final Set<Deadline> deadlines = ConcurrentHashMap.newKeySet();
+
+  /// The time at which a connection is closed unless its transfer has ended.
+  final class Deadline {
+    private final Endpoints endpoints;
+    private final long dueNanos = System.nanoTime() + limits.transferTimeout().toNanos();
+
+    private Deadline(Endpoints endpoints) {
+      this.endpoints = endpoints;
+    }
+
+    void cancel() {
+      deadlines.remove(this);
+    }
+  }
 
   /// The identity of a connection.
   public record Endpoints(SocketAddress local, SocketAddress remote) {}
@@ -58,9 +75,11 @@ public final class HttpConnectionLimiter implements SocketOptions {
   public HttpConnectionLimiter(HttpLimits limits, Set<InetAddress> proxies) {
     this.limits = limits;
     this.proxies = proxies;
-    timer.setRemoveOnCancelPolicy(true);
-    // Once the server has stopped, no connection is left to close.
-    timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    // A timer for each transfer would wake the timer thread several times per request.
+    long periodNanos = limits.transferTimeout().toNanos() / CHECKS_PER_TIMEOUT;
+    var _ =
+        timer.scheduleWithFixedDelay(
+            this::closeOverdue, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
   }
 
   /// Called for each accepted connection.
@@ -113,9 +132,19 @@ public final class HttpConnectionLimiter implements SocketOptions {
 
   /// Closes a connection after the transfer timeout, unless the result is canceled first. Socket
   /// timeouts do not cover a client that stops reading, or a body that trickles in.
-  Future<?> closeAfterTimeout(Endpoints endpoints) {
-    return timer.schedule(
-        () -> close(endpoints), limits.transferTimeout().toNanos(), TimeUnit.NANOSECONDS);
+  Deadline closeAfterTimeout(Endpoints endpoints) {
+    var deadline = new Deadline(endpoints);
+    deadlines.add(deadline);
+    return deadline;
+  }
+
+  private void closeOverdue() {
+    long now = System.nanoTime();
+    for (var deadline : deadlines) {
+      if (now - deadline.dueNanos >= 0 && deadlines.remove(deadline)) {
+        close(deadline.endpoints);
+      }
+    }
   }
 
   /// Closes a connection, which fails its pending reads and writes.

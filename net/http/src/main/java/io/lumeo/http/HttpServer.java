@@ -148,7 +148,7 @@ public final class HttpServer implements AutoCloseable {
     var headTimeout = connections.closeAfterTimeout(endpoints);
     Handler once =
         request -> {
-          headTimeout.cancel(false);
+          headTimeout.cancel();
           return handler.handleOrError(request).withHeader("Connection", "close");
         };
     try {
@@ -164,7 +164,7 @@ public final class HttpServer implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");
     } finally {
-      headTimeout.cancel(false);
+      headTimeout.cancel();
       connections.close(endpoints);
     }
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpServerExchange implements AutoCloseable {
   /// The size of each write. Helidon copies written data and keeps the copy until the client has
   /// read it.
-  private static final int SLICE_BYTES = 16 << 10;
+  private static final int SLICE_BYTES = 64 << 10;
 
   private final HttpConnectionLimiter connections;
   private final HttpConnectionLimiter.Endpoints endpoints;
@@ -137,7 +137,7 @@ public final class HttpServerExchange implements AutoCloseable {
     } catch (UncheckedIOException | CloseConnectionException | SocketWriterException e) {
       throw new IOException("the connection is lost", e);
     } finally {
-      timeout.cancel(false);
+      timeout.cancel();
       if (listener != null) {
         listener.onTransferEnd(Math.max(bytes, 0));
       }

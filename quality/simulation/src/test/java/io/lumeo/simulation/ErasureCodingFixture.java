@@ -119,7 +119,8 @@ final class ErasureCodingFixture {
   }
 
   CompletableFuture<byte[]> startRead(long id, int position, int lengthBytes) {
-    return onLoop(() -> client.reader(id).read(position, lengthBytes));
+    return onLoop(
+        () -> client.reader(id).read(position, lengthBytes).thenApply(SimulatedFileClients::join));
   }
 
   byte[] read(long id) throws ClusterException {

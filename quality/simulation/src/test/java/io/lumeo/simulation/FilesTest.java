@@ -202,7 +202,7 @@ class FilesTest {
 
     assertThat(segmentOf(id).id()).isNotEqualTo(segment);
     var again = cluster.await(clients.on(OTHER, _ -> reader.read(0, 40)));
-    assertThat(again).isEqualTo(bytes);
+    assertThat(SimulatedFileClients.join(again)).isEqualTo(bytes);
     assertThat(totals().garbageBytes()).isZero();
   }
 

@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.RedundancyPolicy;
 import io.lumeo.testing.SimulatedEventLoop;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -90,7 +91,19 @@ final class SimulatedFileClients {
   }
 
   CompletableFuture<byte[]> read(String gateway, FileVersion file) {
-    return on(gateway, client -> client.reader(file.id()).read(0, (int) file.sizeBytes()));
+    return on(
+        gateway,
+        client ->
+            client
+                .reader(file.id())
+                .read(0, (int) file.sizeBytes())
+                .thenApply(SimulatedFileClients::join));
+  }
+
+  static byte[] join(List<ByteBuffer> parts) {
+    var joined = ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum());
+    parts.forEach(joined::put);
+    return joined.array();
   }
 
   static String etag(byte[] bytes) {

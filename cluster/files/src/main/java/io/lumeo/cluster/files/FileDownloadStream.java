@@ -2,9 +2,11 @@ package io.lumeo.cluster.files;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,9 +17,10 @@ final class FileDownloadStream extends InputStream {
   private final FileVersionReader reader;
   private final int windowBytes;
   private final long end;
-  private final Deque<CompletableFuture<byte[]>> ahead = new ArrayDeque<>();
+  private final Deque<CompletableFuture<List<ByteBuffer>>> ahead = new ArrayDeque<>();
+  private final Deque<ByteBuffer> received = new ArrayDeque<>();
   private long requested;
-  private ByteBuffer window = ByteBuffer.allocate(0);
+  private ByteBuffer current = ByteBuffer.allocate(0);
 
   FileDownloadStream(
       EventLoopBridge bridge,
@@ -34,7 +37,7 @@ final class FileDownloadStream extends InputStream {
 
   @Override
   public int read() throws IOException {
-    return fill() ? Byte.toUnsignedInt(window.get()) : -1;
+    return fill() ? Byte.toUnsignedInt(current.get()) : -1;
   }
 
   @Override
@@ -46,21 +49,37 @@ final class FileDownloadStream extends InputStream {
     if (!fill()) {
       return -1;
     }
-    int count = Math.min(length, window.remaining());
-    window.get(target, offset, count);
+    int count = Math.min(length, current.remaining());
+    current.get(target, offset, count);
     return count;
   }
 
   @Override
   public int available() {
-    return window.remaining();
+    return current.remaining();
+  }
+
+  /// Writes the buffers as they arrived from the datanodes, without copying them.
+  @Override
+  public long transferTo(OutputStream out) throws IOException {
+    long total = 0;
+    while (fill()) {
+      out.write(current.array(), current.arrayOffset() + current.position(), current.remaining());
+      total += current.remaining();
+      current.position(current.limit());
+    }
+    return total;
+  }
+
+  private boolean fill() throws IOException {
+    if (!current.hasRemaining() && (!received.isEmpty() || receive())) {
+      current = received.remove();
+    }
+    return current.hasRemaining();
   }
 
   /// A window that has failed stays first, so that no later read passes over it.
-  private boolean fill() throws IOException {
-    if (window.hasRemaining()) {
-      return true;
-    }
+  private boolean receive() throws IOException {
     while (ahead.size() < 2 && requested < end) {
       long position = requested;
       int length = (int) Math.min(end - position, windowBytes - position % windowBytes);
@@ -70,7 +89,7 @@ final class FileDownloadStream extends InputStream {
     if (ahead.isEmpty()) {
       return false;
     }
-    window = ByteBuffer.wrap(EventLoopBridge.await(ahead.element()));
+    received.addAll(EventLoopBridge.await(ahead.element()));
     var _ = ahead.remove();
     return true;
   }

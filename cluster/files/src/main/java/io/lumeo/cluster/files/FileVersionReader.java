@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -37,10 +38,10 @@ public final class FileVersionReader {
     this.version = version;
   }
 
-  /// Reads a range of the file. Fails with `DAMAGED` if all replicas are corrupt, and with `FAILED`
-  /// if none responds for several seconds.
-  public CompletableFuture<byte[]> read(long position, int lengthBytes) {
-    var target = new byte[lengthBytes];
+  /// Reads a range of the file, as consecutive buffers that are backed by arrays. Fails with
+  /// `DAMAGED` if all replicas are corrupt, and with `FAILED` if none responds for several seconds.
+  public CompletableFuture<List<ByteBuffer>> read(long position, int lengthBytes) {
+    var parts = new TreeMap<Long, ByteBuffer>();
     long end = position + lengthBytes;
     return forEachChunk(
             position,
@@ -49,14 +50,11 @@ public final class FileVersionReader {
                 read(chunk, 0)
                     .thenAccept(bytes -> {
                       long from = Math.max(position, chunk.position());
-                      MemorySegment.copy(
-                          bytes,
-                          from - chunk.position(),
-                          MemorySegment.ofArray(target),
-                          from - position,
-                          Math.min(end, chunk.end()) - from);
+                      var part =
+                          bytes.asSlice(from - chunk.position(), Math.min(end, chunk.end()) - from);
+                      parts.put(from, part.asByteBuffer());
                     }))
-        .thenApply(_ -> target);
+        .thenApply(_ -> List.copyOf(parts.values()));
   }
 
   /// Verifies every replica of the chunks that start in a range, and returns the defects.
