@@ -72,7 +72,7 @@ final class RedoRecordBuffer {
     return buffer.asSlice(size - lengthBytes, lengthBytes);
   }
 
-  /// Applies the writes of a newly logged entry. Its block copies were already executed.
+  /// Applies the writes of a newly logged entry. Its block copies are executed separately.
   static void writeBack(MemorySegment entry, ExtentStoreFileSet files) throws IOException {
     apply(entry, files, false);
   }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -192,6 +193,27 @@ class StoreDamageTest {
     store.zero(1, 0, BLOCK, true);
     assertThat(holds(store, 2, 4096, 4096, 2)).isTrue();
     assertThat(holds(store, 1, 0, BLOCK, 0)).isTrue();
+  }
+
+  @Test
+  void damageToTheOriginOfADeferredCopyIsDetectedBeforeAndAfterTheCopy() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
+    var store = withFlushedBlock(disks);
+    store.create(2, 1, HEADER);
+    store.write(2, 0, filled(4096, 2));
+    store.flush();
+    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset, 0);
+    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset + 4096, 0);
+    var replayed = disks.copy().open();
+
+    assertDamaged(store, 2, 4096);
+    store.checkpoint();
+
+    for (var copied : List.of(store, replayed)) {
+      assertThat(holds(copied, 2, 0, 4096, 2)).isTrue();
+      assertDamaged(copied, 2, 4096);
+      assertThat(holds(copied, 2, 8192, BLOCK - 8192, 1)).isTrue();
+    }
   }
 
   @ParameterizedTest
