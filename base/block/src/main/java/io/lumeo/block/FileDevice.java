@@ -254,8 +254,16 @@ public final class FileDevice implements BlockDevice {
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    if (!target.isNative() || !supportsNoWait) {
+    if (!supportsNoWait) {
       return false;
+    }
+    if (!target.isNative()) {
+      try (var arena = Arena.ofConfined()) {
+        var bounce = arena.allocate(target.byteSize());
+        boolean cached = tryRead(offset, bounce);
+        target.copyFrom(bounce);
+        return cached;
+      }
     }
     long count = descriptor.readNoWait(target, offset);
     if (count == -Errno.EOPNOTSUPP || count == -Errno.ENOSYS) {

@@ -175,7 +175,9 @@ class FileDeviceTest extends BlockDeviceContract {
       var target = arena.allocate(8192);
       assertThat(device.tryRead(0, target)).isTrue();
       assertThat(target.toArray(ValueLayout.JAVA_BYTE)).isEqualTo(randomBytes(1, 8192));
-      assertThat(device.tryRead(0, MemorySegment.ofArray(new byte[10]))).isFalse();
+      var onHeap = new byte[8192];
+      assertThat(device.tryRead(0, MemorySegment.ofArray(onHeap))).isTrue();
+      assertThat(onHeap).isEqualTo(randomBytes(1, 8192));
     }
   }
 

@@ -173,6 +173,17 @@ public final class CrashingDisk implements BlockDevice {
     }
   }
 
+  /// Behaves as if the whole disk were cached, unless a fault is set, which might block.
+  @Override
+  public synchronized boolean tryRead(long offset, MemorySegment target) throws IOException {
+    checkRange(offset, target.byteSize());
+    if (!fault.equals(DiskFault.NONE)) {
+      return false;
+    }
+    read(offset, target);
+    return true;
+  }
+
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     checkRange(offset, source.byteSize());

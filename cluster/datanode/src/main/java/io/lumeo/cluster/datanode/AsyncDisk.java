@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -116,6 +117,17 @@ final class AsyncDisk {
 
   <T> CompletableFuture<T> read(StoreCall<T> call) {
     return readers.submit(() -> run(call));
+  }
+
+  /// Reads on the loop if the store can do so without blocking, which saves two thread handoffs.
+  ///
+  /// @return false if the caller must use [#read]
+  boolean tryRead(long pid, long offset, MemorySegment target) {
+    try {
+      return isOnline() && !stopping && disk.store().tryRead(pid, offset, target);
+    } catch (IOException _) {
+      return false; // the ordinary read meets the same error, and handles it
+    }
   }
 
   /// Runs a change. Any [#flush()] called after it completes makes it durable.

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaReadHandler {
   static final DataReply NO_BYTES = new DataReply(MemorySegment.ofArray(new byte[0]));
 
+  /// Larger reads would keep the loop busy for longer than a thread handoff takes.
+  private static final int MAX_INLINE_BYTES = 32 << 10;
+
   private final EventLoop loop;
   private final ExtentGeometry geometry;
   private final ReplicaTable table;
@@ -45,10 +48,7 @@ final class ReplicaReadHandler {
         read.pid(),
         read.generation(),
         read.sequence(),
-        replica ->
-            read.lengthBytes() == 0
-                ? completedFuture(NO_BYTES)
-                : readBytes(replica, read.offset(), read.lengthBytes(), null));
+        replica -> readCachedOrFromDisk(replica, read.offset(), read.lengthBytes()));
   }
 
   CompletableFuture<BlockBitmap> allocation(GetAllocation request) throws ClusterException {
@@ -135,6 +135,17 @@ final class ReplicaReadHandler {
           }
           return completedFuture(value);
         });
+  }
+
+  private CompletableFuture<DataReply> readCachedOrFromDisk(
+      LocalReplica replica, long offset, int lengthBytes) {
+    if (lengthBytes <= MAX_INLINE_BYTES) {
+      var bytes = MemorySegment.ofArray(new byte[lengthBytes]);
+      if (lengthBytes == 0 || replica.disk().tryRead(replica.pid, offset, bytes)) {
+        return completedFuture(new DataReply(bytes));
+      }
+    }
+    return readBytes(replica, offset, lengthBytes, null);
   }
 
   private CompletableFuture<DataReply> readBytes(

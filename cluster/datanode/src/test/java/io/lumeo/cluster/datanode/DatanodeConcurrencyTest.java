@@ -28,6 +28,18 @@ class DatanodeConcurrencyTest {
   }
 
   @Test
+  void aCachedReadNeedsNoReadThread() {
+    node.limit(5, 1);
+    node.write(first(1, 1), 7);
+    var read = new DatanodeRequest.Read(1, 1, 1, 0, 1);
+    hang(read);
+
+    node.store().cacheEverything();
+
+    assertThat(isAnswered(read)).isTrue();
+  }
+
+  @Test
   void noMoreWritesRunOnADiskThanMaxConcurrentWritesAndReadsGoOn() {
     node.limit(2, 5);
     for (long pid = 1; pid <= 3; pid++) {

@@ -274,6 +274,16 @@ class DatanodeResyncTest {
   }
 
   @Test
+  void damageFoundByACachedReadIsReported() {
+    a.write(first(1, 1), 1, 2);
+    a.store().cacheEverything();
+    assertThat(a.store().flip(1, 1)).isTrue();
+    assertThat(a.refusal(new Read(1, 1, 2, 0, EXTENT))).isEqualTo(Code.DAMAGED);
+    rig.pass(Duration.ofSeconds(1));
+    assertThat(a.report(1).state()).isEqualTo(ReplicaState.DAMAGED);
+  }
+
+  @Test
   void aWriteIntoADamagedPageLeavesNoPosition() {
     a.write(first(1, 1), 1);
     assertThat(a.store().flip(1, 0)).isTrue();

@@ -35,6 +35,7 @@ public final class MemoryExtentStore implements ExtentStore {
   private boolean nextFlushFails;
   private boolean fileSystemFull;
   private boolean failed;
+  private boolean cached;
 
   /// A place on the disk. A write makes a new one, so only rot changes its pages.
   private static final class Block {
@@ -236,6 +237,20 @@ public final class MemoryExtentStore implements ExtentStore {
       }
       done += length;
     }
+  }
+
+  /// Lets [#tryRead] succeed from now on.
+  public synchronized void cacheEverything() {
+    cached = true;
+  }
+
+  @Override
+  public synchronized boolean tryRead(long pid, long offset, MemorySegment target)
+      throws IOException {
+    if (cached) {
+      read(pid, offset, target);
+    }
+    return cached;
   }
 
   @Override

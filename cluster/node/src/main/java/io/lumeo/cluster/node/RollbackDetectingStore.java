@@ -124,6 +124,11 @@ final class RollbackDetectingStore implements ExtentStore {
   }
 
   @Override
+  public boolean tryRead(long pid, long offset, MemorySegment target) throws IOException {
+    return store.tryRead(pid, offset, target);
+  }
+
+  @Override
   public void write(long pid, long offset, MemorySegment source) throws IOException {
     store.write(pid, offset, source);
   }

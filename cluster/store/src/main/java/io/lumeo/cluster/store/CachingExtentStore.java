@@ -51,11 +51,19 @@ public final class CachingExtentStore implements ExtentStore {
 
   @Override
   public void read(long pid, long offset, MemorySegment target) throws IOException {
-    if (offset < 0 || target.byteSize() == 0 || target.byteSize() >= geometry.blockBytes()) {
+    if (!isCacheable(offset, target)) {
       store.read(pid, offset, target);
-    } else if (!tryReadCached(pid, offset, target)) {
+    } else if (!tryRead(pid, offset, target)) {
       readAndCache(pid, offset, target);
     }
+  }
+
+  /// Succeeds only on a cache hit, so that a miss goes through [#read] and fills the cache.
+  @Override
+  public synchronized boolean tryRead(long pid, long offset, MemorySegment target) {
+    boolean hit = isCacheable(offset, target) && pages.get(pid, offset, target);
+    hits += hit ? 1 : 0;
+    return hit;
   }
 
   @Override
@@ -140,11 +148,8 @@ public final class CachingExtentStore implements ExtentStore {
     store.close();
   }
 
-  private synchronized boolean tryReadCached(long pid, long offset, MemorySegment target) {
-    boolean hit = pages.get(pid, offset, target);
-    hits += hit ? 1 : 0;
-    misses += hit ? 0 : 1;
-    return hit;
+  private boolean isCacheable(long offset, MemorySegment target) {
+    return offset >= 0 && target.byteSize() > 0 && target.byteSize() < geometry.blockBytes();
   }
 
   private void readAndCache(long pid, long offset, MemorySegment target) throws IOException {
@@ -153,6 +158,7 @@ public final class CachingExtentStore implements ExtentStore {
     synchronized (this) {
       extent = enter(pid);
       changesEnded = extent.changesBegun - extent.changing;
+      misses++;
     }
     try {
       store.read(pid, offset, target);

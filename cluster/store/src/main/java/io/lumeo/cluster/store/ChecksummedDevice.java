@@ -79,10 +79,37 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     }
   }
 
+  @Override
+  public boolean tryRead(long offset, MemorySegment target) throws IOException {
+    var stripe = stripe(offset);
+    long stamp = isAligned(offset, target) ? stripe.tryReadLock() : 0;
+    if (stamp == 0) {
+      return false;
+    }
+    try {
+      var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
+      boolean cached =
+          journal.tryRead(ExtentStoreFileType.DATA, offset, target)
+              && journal.tryRead(
+                  ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+      if (cached) {
+        verify(offset, target, stored);
+      }
+      return cached;
+    } finally {
+      stripe.unlockRead(stamp);
+    }
+  }
+
   private void readPages(long offset, MemorySegment target) throws IOException {
     var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     journal.read(ExtentStoreFileType.DATA, offset, target);
     journal.read(ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+    verify(offset, target, stored);
+  }
+
+  private void verify(long offset, MemorySegment target, MemorySegment stored)
+      throws ChecksumMismatchException {
     long mismatch = stored.mismatch(checksums(target));
     if (mismatch >= 0) {
       target.fill((byte) 0);

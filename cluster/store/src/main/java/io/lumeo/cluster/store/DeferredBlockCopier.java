@@ -36,6 +36,10 @@ final class DeferredBlockCopier {
     }
   }
 
+  boolean isPending(long block) {
+    return pending.containsKey(block);
+  }
+
   /// Reads whole pages of one block.
   void read(long offset, MemorySegment target) throws IOException {
     var copy = pending.get(offset / blockBytes);

@@ -48,6 +48,14 @@ public interface ExtentStore extends Closeable {
   /// @throws IOException if the extent does not exist, the data is damaged, or the store fails
   void read(long pid, long offset, MemorySegment target) throws IOException;
 
+  /// Like [#read], but only if it can complete without waiting for the disk or a lock.
+  ///
+  /// @return false if it would block; the content of `target` is then undefined
+  /// @throws IOException under the same conditions as [#read]
+  default boolean tryRead(long pid, long offset, MemorySegment target) throws IOException {
+    return false;
+  }
+
   /// Writes a range. Writing or punching a whole block repairs it if it was damaged.
   ///
   /// @throws IOException if the extent does not exist, a partly written page is damaged, or the

@@ -43,6 +43,10 @@ record ExtentStoreFile(ExtentStoreFileType part, String name, BlockDevice device
     device.read(part.contentOffset + offset, target);
   }
 
+  boolean tryRead(long offset, MemorySegment target) throws IOException {
+    return device.tryRead(part.contentOffset + offset, target);
+  }
+
   void write(long offset, MemorySegment source) throws IOException {
     device.write(part.contentOffset + offset, source);
   }

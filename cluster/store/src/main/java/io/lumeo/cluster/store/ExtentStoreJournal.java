@@ -26,7 +26,12 @@ final class ExtentStoreJournal {
   private static final long MAX_DEFERRED_BYTES = 2 * CHECKPOINT_COPIED_BYTES;
 
   /// The batch that accepts writes and the batch being committed.
-  private record ActiveBatches(JournalBatch open, JournalBatch sealed) {}
+  private record ActiveBatches(JournalBatch open, JournalBatch sealed) {
+    void overlay(ExtentStoreFileType part, long offset, MemorySegment target) {
+      sealed.overlay(part, offset, target);
+      open.overlay(part, offset, target);
+    }
+  }
 
   private static final JournalBatch NONE = new JournalBatch(0);
 
@@ -75,8 +80,18 @@ final class ExtentStoreJournal {
     } else {
       files.get(part).read(offset, target);
     }
-    now.sealed().overlay(part, offset, target);
-    now.open().overlay(part, offset, target);
+    now.overlay(part, offset, target);
+  }
+
+  /// Like [#read], but returns false instead of waiting for the disk or for a deferred copy.
+  boolean tryRead(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
+    var now = batches;
+    if ((part == ExtentStoreFileType.DATA && copier.isPending(offset / blockBytes))
+        || !files.get(part).tryRead(offset, target)) {
+      return false;
+    }
+    now.overlay(part, offset, target);
+    return true;
   }
 
   /// The range must be allocated in the file system, because the write cannot be rejected later.

@@ -165,6 +165,12 @@ final class ExtentTable {
     T apply(ThinDevice device) throws IOException;
   }
 
+  /// Whether a [#query] would find the extent's device without reading metadata.
+  boolean isOpen(long pid) {
+    var row = rows.get(pid);
+    return row != null && row.device != null;
+  }
+
   <T> T query(long pid, DeviceQuery<T> query) throws IOException {
     var row = row(pid);
     var device = row.device;

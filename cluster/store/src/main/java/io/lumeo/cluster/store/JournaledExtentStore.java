@@ -218,6 +218,11 @@ public final class JournaledExtentStore implements ExtentStore {
   }
 
   @Override
+  public boolean tryRead(long pid, long offset, MemorySegment target) throws IOException {
+    return table.isOpen(pid) && query(pid, device -> device.tryRead(offset, target));
+  }
+
+  @Override
   public BitSet mappedBlocks(long pid) throws IOException {
     return query(pid, device -> blocks(device, 0, device.sizeBytes(), s -> s != ExtentState.HOLE));
   }

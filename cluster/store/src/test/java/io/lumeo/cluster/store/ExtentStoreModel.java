@@ -2,6 +2,7 @@ package io.lumeo.cluster.store;
 
 import static io.lumeo.cluster.store.SimulatedStoreFiles.BLOCK;
 import static io.lumeo.cluster.store.SimulatedStoreFiles.GEOMETRY;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -27,6 +28,12 @@ record ExtentStoreModel(Map<Long, ExtentStoreModel.Replica> replicas) {
       for (int block = 0; block < GEOMETRY.extentBlocks(); block++) {
         var content = MemorySegment.ofArray(new byte[BLOCK]);
         store.read(pid, (long) block * BLOCK, content);
+        var cached = MemorySegment.ofArray(new byte[BLOCK]);
+        if (store.tryRead(pid, (long) block * BLOCK, cached)) {
+          assertThat(cached.mismatch(content))
+              .as("first byte that tryRead gets wrong")
+              .isEqualTo(-1);
+        }
         if (mapped.get(block) || !ExtentStoreEncoding.isZero(content)) {
           blocks.put(block, content.asByteBuffer());
         }

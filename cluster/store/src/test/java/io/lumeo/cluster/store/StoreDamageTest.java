@@ -196,6 +196,22 @@ class StoreDamageTest {
   }
 
   @Test
+  void aNonBlockingReadVerifiesChecksums() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
+    var store = withFlushedBlock(disks);
+    var page = filled(4096, 0);
+    assertThat(store.tryRead(1, 0, page)).as("before the extent's metadata is loaded").isFalse();
+    store.read(1, 4096, filled(4096, 0));
+    assertThat(store.tryRead(1, 0, page)).isTrue();
+    assertThat(page.mismatch(filled(4096, 1))).isEqualTo(-1);
+
+    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset, 0);
+
+    assertThatThrownBy(() -> store.tryRead(1, 0, page))
+        .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
   void damageToTheOriginOfADeferredCopyIsDetectedBeforeAndAfterTheCopy() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8);
     var store = withFlushedBlock(disks);
