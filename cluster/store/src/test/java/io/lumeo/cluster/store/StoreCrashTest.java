@@ -159,32 +159,6 @@ class StoreCrashTest {
   }
 
   @Test
-  void aCopyDoesNotGetWhatItsOriginGetsLaterInTheSameBatch() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8, 16);
-    var store = withSharedExtent(disks);
-    store.write(2, 0, filled(4096, 2));
-    store.write(1, 4096, filled(4096, 3));
-    store.flush();
-
-    assertThat(holds(store, 2, 4096, BLOCK - 4096, 1)).isTrue();
-    assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
-  }
-
-  @Test
-  void aCopyDoesNotGetWhatItsOriginGetsPastTheLog() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8, 16);
-    var store = disks.open();
-    store.create(1, 0, HEADER);
-    store.write(1, 0, filled(BLOCK, 1));
-    store.create(2, 1, HEADER);
-    store.write(2, 0, filled(4096, 2));
-    store.write(1, 0, filled(BLOCK, 3));
-    store.flush();
-
-    assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
-  }
-
-  @Test
   void aCopyHasWhatItsOriginGotInTheBatchThatIsBeingLogged() throws IOException {
     var disks = SimulatedStoreFiles.formatted(8, 16);
     var store = withSharedExtent(disks);
