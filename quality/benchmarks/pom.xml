@@ -45,6 +45,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>pools</artifactId>
     </dependency>
     <dependency>

@@ -26,8 +26,9 @@ import org.apache.log4j.Level;
 import org.apache.log4j.Logger;
 
 /// The HDFS of `./dev bench cluster`: a namenode, four datanodes and a client, in the current
-/// directory. Reads the name of a `Row` from each line, and prints its value; with files it does what
-/// `FileWorkloadRunner` does. It is run from its source, so that the build needs no Hadoop.
+/// directory. Each input line is `prepare CASE` or `measure CASE`, and is answered with one line. With
+/// files it does what `FileWorkloadRunner` does. It is run from its source, so that the build needs
+/// no Hadoop.
 final class MiniHdfs {
   private static final int MIB = 1 << 20;
   private static final int STREAM_MIB = 512;
@@ -54,8 +55,14 @@ final class MiniHdfs {
     Logger.getRootLogger().setLevel(Level.ERROR);
     new Random().nextBytes(buffer);
     try {
-      for (var row = IO.readln(); row != null; row = IO.readln()) {
-        answers.println(measure(row));
+      for (var line = IO.readln(); line != null; line = IO.readln()) {
+        var row = line.substring(line.indexOf(' ') + 1);
+        if (line.startsWith("prepare ")) {
+          prepare(row);
+          answers.println();
+        } else {
+          answers.println(measure(row));
+        }
       }
     } catch (Throwable failure) {
       failure.printStackTrace();
@@ -63,10 +70,18 @@ final class MiniHdfs {
     Runtime.getRuntime().halt(1); // the cluster's threads would keep it alive
   }
 
-  private double measure(String row) throws Exception {
+  private void prepare(String row) throws IOException {
     if (cluster == null && !row.equals("START")) {
       start();
     }
+    switch (row) {
+      case "STREAM_READ", "READ_1", "READ_16", "SNAPSHOT", "REPAIR" -> makeFull();
+      case "LISTING" -> makeMillion();
+      default -> {}
+    }
+  }
+
+  private double measure(String row) throws Exception {
     return switch (row) {
       case "START" -> seconds(this::start);
       case "STREAM_WRITE" ->
@@ -127,11 +142,14 @@ final class MiniHdfs {
         file, FsPermission.getFileDefault(), flags, bufferBytes, (short) 3, 128L * MIB, null);
   }
 
-  private double readStream() throws Exception {
+  private void makeFull() throws IOException {
     if (!files.exists(FULL)) {
       files.delete(STREAMS, true);
       write(FULL, FULL_MIB);
     }
+  }
+
+  private double readStream() throws Exception {
     try (var input = files.open(FULL, MIB)) {
       return STREAM_MIB
           / seconds(() -> {
@@ -184,9 +202,6 @@ final class MiniHdfs {
   }
 
   private double listing() throws Exception {
-    if (!files.exists(MILLION)) {
-      makeMillion();
-    }
     return seconds(() -> {
       int count = 0;
       for (var directory : files.listStatus(MILLION)) {

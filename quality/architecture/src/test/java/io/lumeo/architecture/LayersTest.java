@@ -317,6 +317,7 @@ class LayersTest {
                       "persistentdata",
                       "block",
                       "lvm",
+                      "s3",
                       "commands",
                       "storage",
                       "testing"))));

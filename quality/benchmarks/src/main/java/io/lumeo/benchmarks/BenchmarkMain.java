@@ -1,5 +1,7 @@
 package io.lumeo.benchmarks;
 
+import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.cluster.ClusterBenchmark;
 import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
@@ -45,6 +47,8 @@ public final class BenchmarkMain {
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
           new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
+          new Chapter("Cluster operations and failures", List.of("cluster-operations")),
+          new Chapter("S3, compared with MinIO and SeaweedFS", List.of("cluster-s3")),
           new Chapter("Files, compared with HDFS and MooseFS", List.of("cluster-files")),
           new Chapter("Listing files, compared with HDFS and MooseFS", List.of("cluster-listing")),
           new Chapter("Erasure coding", List.of("erasure")),
@@ -76,7 +80,7 @@ public final class BenchmarkMain {
             switch (name) {
               case "hosts" -> HOSTS.parts().stream();
               case "cluster" ->
-                  Stream.of("cluster-volumes", "cluster-files", "cluster-listing", "erasure");
+                  Stream.of("cluster-volumes", "cluster-operations", "cluster-s3", "cluster-files", "cluster-listing", "erasure");
               case "peers" -> Stream.of("peers", "flushes");
               default -> Stream.of(name);
             })
@@ -99,7 +103,9 @@ public final class BenchmarkMain {
       var figures = part(name);
       figures.forEach(figure -> BenchmarkProgressLog.print(figure.row()));
       measured.put(name, figures);
-      renew(measured); // write immediately, because a later part may fail
+      if (ClusterSelection.isPublishable()) {
+        renew(measured); // write immediately, because a later part may fail
+      }
     }
   }
 
@@ -130,11 +136,11 @@ public final class BenchmarkMain {
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "store" -> StoreBenchmark.run(scratch);
-      case "cluster-volumes" -> new ClusterBenchmark(root, scratch).run();
+      case "cluster-volumes" -> new ClusterBenchmark(root, scratch).throughput();
+      case "cluster-operations" -> new ClusterBenchmark(root, scratch).operations();
+      case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
-      case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
-          new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
       case "erasure" -> ErasureCodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
@@ -151,7 +157,7 @@ public final class BenchmarkMain {
       default ->
           throw new IllegalArgumentException(
               ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server,"
-                      + " cluster with its parts cluster-volumes (or alone: cluster-lumeo, -ceph, -hdfs, -plain),"
+                      + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));

@@ -1,5 +1,8 @@
 package io.lumeo.benchmarks;
 
+import java.util.List;
+import java.util.function.DoubleFunction;
+
 /// One row of the report.
 ///
 /// @param what the measurement's name
@@ -33,6 +36,19 @@ public record BenchmarkResult(
         case None() -> "";
       };
     }
+  }
+
+  /// Compares two series that were measured alternately.
+  ///
+  /// @param text formats a value with its unit
+  public static BenchmarkResult ratio(
+      String what,
+      List<Double> ours,
+      List<Double> theirs,
+      DoubleFunction<String> text,
+      Target target) {
+    var measured = text.apply(Medians.median(ours)) + " beside " + text.apply(Medians.median(theirs));
+    return new BenchmarkResult(what, measured, Medians.ofRatios(ours, theirs), "×", target);
   }
 
   boolean reached() {

@@ -1,5 +1,6 @@
 package io.lumeo.benchmarks;
 
+import io.lumeo.benchmarks.measurement.BenchmarkSample.Work;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,7 +8,8 @@ import java.util.stream.Stream;
 
 /// Runs fio and parses its results.
 public final class FioProcess {
-  /// The indexes of read and write IOPS in fio's terse output, version 3.
+  /// The indexes of read and write IOPS in fio's terse output, version 3. Each is followed by the
+  /// run time in milliseconds.
   private static final int READ_IOPS = 7;
 
   private static final int WRITE_IOPS = 48;
@@ -20,13 +22,16 @@ public final class FioProcess {
   /// Returns the combined read and write IOPS of one job or job group.
   public static double requestsPerSecond(List<String> options)
       throws IOException, InterruptedException {
-    return rateOf(Stream.concat(Stream.of("fio"), options.stream()).toList());
+    return run(Stream.concat(Stream.of("fio"), options.stream()).toList()).perSecond();
   }
 
-  /// Returns the combined IOPS of a full command line that invokes `fio`.
-  public static double rateOf(List<String> command) throws IOException, InterruptedException {
+  /// Runs a full command line that invokes `fio`, and returns its reads and writes.
+  public static Work run(List<String> command) throws IOException, InterruptedException {
     var fields = fields(command);
-    return Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
+    double rate = Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
+    double seconds =
+        Math.max(Long.parseLong(fields[READ_IOPS + 1]), Long.parseLong(fields[WRITE_IOPS + 1])) / 1e3;
+    return new Work(rate * seconds, seconds);
   }
 
   /// Returns the command's maximum write latency.

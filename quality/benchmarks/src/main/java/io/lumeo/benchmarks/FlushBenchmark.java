@@ -29,12 +29,13 @@ final class FlushBenchmark {
       var turns = new InterleavedRunner(ours, List.of(file, qcow2), ROUNDS);
       var figures = new ArrayList<BenchmarkResult>();
       for (var ground : List.of(InitialState.MAPPED, InitialState.EMPTY)) {
-        for (int depth : new int[] {1, 16}) {
+        for (int depth : new int[] {16, 1}) {
           var title =
               "4 KiB flushed write, %s blocks, depth %d"
                   .formatted(ground == InitialState.MAPPED ? "mapped" : "new", depth);
+          Target ofRawFile = depth == 16 ? new Target.AtLeast(0.8) : new Target.None();
           figures.addAll(
-              turns.measure(title, one -> rate(one, ground, depth), _ -> new Target.None()));
+              turns.measure(title, one -> rate(one, ground, depth), peer -> peer.equals(file.name()) ? ofRawFile : new Target.None()));
         }
       }
       return figures;

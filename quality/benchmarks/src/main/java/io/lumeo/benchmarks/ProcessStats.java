@@ -1,5 +1,6 @@
 package io.lumeo.benchmarks;
 
+import java.nio.file.DirectoryIteratorException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,32 @@ public final class ProcessStats {
   /// follow the parenthesized name, which may itself contain parentheses. Times are in ticks of
   /// 1/100 second.
   public static CpuTimes times(long pid) throws IOException {
-    var stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
+    return times(Files.readString(Path.of("/proc", Long.toString(pid), "stat")));
+  }
+
+  /// Returns the CPU time of HotSpot's compiler threads in a process, which need not be a JVM.
+  public static Duration compilerTime(long pid) {
+    var total = Duration.ZERO;
+    try (var threads = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
+      for (var thread : threads) {
+        total = total.plus(compilerTime(thread));
+      }
+    } catch (IOException | DirectoryIteratorException _) {
+      // The process has exited, so it compiles nothing.
+    }
+    return total;
+  }
+
+  private static Duration compilerTime(Path thread) {
+    try {
+      var stat = Files.readString(thread.resolve("stat"));
+      return stat.contains(" CompilerThre)") ? times(stat).own() : Duration.ZERO;
+    } catch (IOException _) {
+      return Duration.ZERO; // the thread has exited
+    }
+  }
+
+  private static CpuTimes times(String stat) {
     var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return new CpuTimes(ticks(fields[11], fields[12]), ticks(fields[13], fields[14]));
   }

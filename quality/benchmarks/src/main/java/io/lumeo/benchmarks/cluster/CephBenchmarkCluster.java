@@ -16,11 +16,27 @@ final class CephBenchmarkCluster implements VolumeClusterUnderTest {
   private static final int MONITORS = 3;
   private static final int OSDS = 4;
 
+  /// The settings for authentication and encryption.
+  enum Mode {
+    SECURE("Ceph, secure", "secure.conf"),
+    UNENCRYPTED("Ceph, unencrypted", "unencrypted.conf");
+
+    final String title;
+    private final String file;
+
+    Mode(String title, String file) {
+      this.title = title;
+      this.file = file;
+    }
+  }
+
+  private final Mode mode;
   private final Path sources;
   private final String configuration;
   private final CephDaemons daemons;
 
-  CephBenchmarkCluster(Path root, Path directory) {
+  CephBenchmarkCluster(Path root, Path directory, Mode mode) {
+    this.mode = mode;
     this.sources = root.resolve("quality/benchmarks/ceph");
     this.daemons = new CephDaemons(directory, List.of());
     this.configuration = daemons.configuration().toString();
@@ -28,13 +44,14 @@ final class CephBenchmarkCluster implements VolumeClusterUnderTest {
 
   @Override
   public String name() {
-    return "Ceph";
+    return mode.title;
   }
 
   @Override
   public Duration start() throws IOException, InterruptedException {
     long began = System.nanoTime();
-    daemons.start(Files.readString(sources.resolve("ceph.conf")), MONITORS, OSDS);
+    var security = Files.readString(sources.resolve(mode.file));
+    daemons.start(security + Files.readString(sources.resolve("ceph.conf")), MONITORS, OSDS);
     client("create-pool", Integer.toString(OSDS));
     return Duration.ofNanos(System.nanoTime() - began);
   }

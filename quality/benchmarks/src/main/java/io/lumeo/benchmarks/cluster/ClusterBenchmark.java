@@ -1,5 +1,11 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.ClusterMeasurements;
+import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
+import io.lumeo.benchmarks.cluster.CephBenchmarkCluster.Mode;
+import java.util.EnumSet;
+import java.util.Set;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
 import java.io.IOException;
@@ -15,6 +21,10 @@ public final class ClusterBenchmark {
   private static final double START_SECONDS = 10;
   private static final double REPAIR_SECONDS = 30;
   private static final double LEADER_PAUSE_MILLIS = 2_000;
+  private static final Set<VolumeBenchmarkCase> AHEAD_OF_CEPH =
+      EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.READ_1);
+  private static final Set<VolumeBenchmarkCase> FLUSHED =
+      EnumSet.of(VolumeBenchmarkCase.FLUSHED_1, VolumeBenchmarkCase.FLUSHED_16);
 
   private final Path root;
   private final Path scratch;
@@ -24,48 +34,54 @@ public final class ClusterBenchmark {
     this.scratch = scratch;
   }
 
-  public List<BenchmarkResult> run() throws IOException, InterruptedException {
+  /// Measures rates, CPU time and memory.
+  public List<BenchmarkResult> throughput() throws IOException, InterruptedException {
+    return run(EnumSet.range(VolumeBenchmarkCase.STREAM_WRITE, VolumeBenchmarkCase.MEMORY_OF_ALL));
+  }
+
+  /// Measures startup, snapshots, and the loss of nodes.
+  public List<BenchmarkResult> operations() throws IOException, InterruptedException {
+    return run(EnumSet.range(VolumeBenchmarkCase.START, VolumeBenchmarkCase.DATANODE_KILLED));
+  }
+
+  private List<BenchmarkResult> run(Set<VolumeBenchmarkCase> rows)
+      throws IOException, InterruptedException {
     var figures = new ArrayList<BenchmarkResult>();
-    try (var ours = contestant("lumeo");
-        var ceph = contestant("ceph");
-        var hdfs = contestant("hdfs");
-        var plain = contestant("plain")) {
-      for (var row : VolumeBenchmarkCase.values()) {
-        var rounds = ClusterMeasurements.of(row, List.of(ours, ceph, hdfs, plain));
-        figures.add(rounds.beside(ceph));
-        figures.add(rounds.beside(hdfs));
-        if (plain.unsupportedReason(row).isEmpty()) {
-          figures.add(rounds.beside(plain, new Target.None()));
-        }
-        promise(row, rounds.ourMedian()).ifPresent(figures::add);
+    try (var clusters = new ClusterSelection<VolumeBenchmarkCase>(scratch)) {
+      clusters.add("lumeo", home -> new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root, home)));
+      clusters.add("ceph", home -> ceph(home, Mode.SECURE));
+      clusters.add("ceph-unencrypted", home -> ceph(home, Mode.UNENCRYPTED));
+      clusters.add("hdfs", home -> new HdfsCluster(root, home));
+      clusters.add("plain", LocalWriteBaseline::new);
+      for (var row : ClusterSelection.cases(rows)) {
+        figures.addAll(measure(row, clusters.targets()));
       }
     }
     return figures;
   }
 
-  /// Measures one system. Without a peer, nothing is added to the report.
-  ///
-  /// @param system `lumeo`, `ceph`, `hdfs` or `plain`
-  public List<BenchmarkResult> alone(String system) throws IOException, InterruptedException {
-    try (var one = contestant(system)) {
-      for (var row : VolumeBenchmarkCase.values()) {
-        ClusterMeasurements.of(row, List.of(one));
-      }
-    }
-    return List.of();
+  private VolumeWorkloadRunner ceph(Path directory, Mode mode) {
+    return new VolumeWorkloadRunner(new CephBenchmarkCluster(root, directory, mode));
   }
 
-  private ClusterBenchmarkTarget<? super VolumeBenchmarkCase> contestant(String system)
-      throws IOException {
-    var directory = Files.createDirectory(scratch.resolve(system));
-    return switch (system) {
-      case "lumeo" ->
-          new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root.resolve("bin/lumeo"), directory));
-      case "ceph" -> new VolumeWorkloadRunner(new CephBenchmarkCluster(root, directory));
-      case "hdfs" -> new HdfsCluster(root, directory);
-      case "plain" -> new LocalWriteBaseline(directory);
-      default -> throw new IllegalArgumentException("no system " + system);
-    };
+  private static List<BenchmarkResult> measure(
+      VolumeBenchmarkCase row, List<ClusterBenchmarkTarget<? super VolumeBenchmarkCase>> systems)
+      throws IOException, InterruptedException {
+    var rounds = new ClusterMeasurements<>(row, systems);
+    if (FLUSHED.contains(row) && systems.getFirst() instanceof VolumeWorkloadRunner ours) {
+      rounds.addVariant("just after a snapshot : without a snapshot", ours.afterSnapshot(), new Target.AtLeast(0.7));
+    }
+    var figures = new ArrayList<>(rounds.measure(peer -> target(row, peer)));
+    figures.removeIf(figure -> figure.what().endsWith(LocalWriteBaseline.NAME) && Double.isNaN(figure.value()));
+    rounds.ourMedian().flatMap(median -> promise(row, median)).ifPresent(figures::add);
+    return figures;
+  }
+
+  private static Target target(VolumeBenchmarkCase row, String peer) {
+    if (peer.equals(Mode.SECURE.title)) {
+      return AHEAD_OF_CEPH.contains(row) ? new Target.AtLeast(1.2) : row.kind().parity();
+    }
+    return peer.equals(HdfsCluster.NAME) ? row.kind().parity() : new Target.None();
   }
 
   /// Returns the result against an absolute time target, if the case has one.

@@ -1,5 +1,7 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.BenchmarkSample;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
 import io.lumeo.benchmarks.BenchmarkThreads;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -7,7 +9,6 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -25,7 +26,6 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
   private final AtomicInteger small = new AtomicInteger();
   private int large;
   private boolean started;
-  private boolean filled;
 
   FileWorkloadRunner(FileClusterUnderTest cluster) {
     this.cluster = cluster;
@@ -38,22 +38,20 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
   }
 
   @Override
-  public Optional<String> unsupportedReason(FileBenchmarkCase row) {
-    return Optional.empty();
-  }
-
-  @Override
-  public double measure(FileBenchmarkCase row) throws IOException, InterruptedException {
+  public void prepare(FileBenchmarkCase row) throws IOException, InterruptedException {
     if (!started) {
       cluster.start();
       started = true;
     }
-    if (row == FileBenchmarkCase.LISTING && !filled) {
+    if (row == FileBenchmarkCase.LISTING) {
       cluster.fill("million", THOUSAND);
-      filled = true;
     }
+  }
+
+  @Override
+  public BenchmarkSample measure(FileBenchmarkCase row) throws IOException, InterruptedException {
     long began = System.nanoTime();
-    return switch (row) {
+    return BenchmarkSample.of(switch (row) {
       case UPLOAD -> uploadLarge() / secondsSince(began);
       case DOWNLOAD -> download("large/0", LARGE_MIB * MIB) / secondsSince(began);
       case SMALL_UPLOADS_1 -> uploadSmall(1) / secondsSince(began);
@@ -64,7 +62,7 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
         require((long) THOUSAND * THOUSAND, cluster.list("million"), "files");
         yield secondsSince(began);
       }
-    };
+    });
   }
 
   @Override

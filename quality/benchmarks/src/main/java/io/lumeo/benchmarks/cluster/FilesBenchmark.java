@@ -1,9 +1,10 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.ClusterMeasurements;
+import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.BenchmarkResult;
-import io.lumeo.benchmarks.DirectoryCleaner;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -24,22 +25,19 @@ public record FilesBenchmark(Path root, Path scratch) {
   private List<BenchmarkResult> run(Set<FileBenchmarkCase> rows)
       throws IOException, InterruptedException {
     var figures = new ArrayList<BenchmarkResult>();
-    var directory = within(scratch, "files");
-    try (var ours = new FileWorkloadRunner(new LumeoFileCluster(root, within(directory, "lumeo")));
-        var hdfs = new HdfsCluster(root, within(directory, "hdfs"));
-        var moose =
-            new FileWorkloadRunner(new MooseFsCluster(root, within(directory, "moosefs")))) {
-      for (var row : rows) {
-        var rounds = ClusterMeasurements.of(row, List.of(ours, hdfs, moose));
-        figures.add(rounds.beside(hdfs));
-        figures.add(rounds.beside(moose));
+    try (var clusters = new ClusterSelection<FileBenchmarkCase>(scratch)) {
+      clusters.add("lumeo", home -> new FileWorkloadRunner(new LumeoFileCluster(root, home)));
+      clusters.add("hdfs", home -> new HdfsCluster(root, home));
+      clusters.add("moosefs", home -> new FileWorkloadRunner(new MooseFsCluster(root, home)));
+      for (var row : ClusterSelection.cases(rows)) {
+        var rounds = new ClusterMeasurements<>(row, clusters.targets());
+        figures.addAll(
+            rounds.measure(peer ->
+                row == FileBenchmarkCase.LISTING && peer.equals(HdfsCluster.NAME)
+                    ? new Target.AtMost(1.5)
+                    : row.kind().parity()));
       }
     }
-    DirectoryCleaner.delete(directory);
     return figures;
-  }
-
-  private static Path within(Path directory, String name) throws IOException {
-    return Files.createDirectory(directory.resolve(name));
   }
 }

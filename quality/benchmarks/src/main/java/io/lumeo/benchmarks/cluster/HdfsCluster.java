@@ -1,5 +1,8 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.BenchmarkCase;
+import io.lumeo.benchmarks.measurement.BenchmarkSample;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
 import io.lumeo.benchmarks.ProcessStats;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,8 +11,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Runs Hadoop's mini-cluster and its client in a separate JVM.
-/// `quality/benchmarks/hdfs/MiniHdfs.java` reads a case name and prints the result.
+/// `quality/benchmarks/hdfs/MiniHdfs.java` reads a verb and a case name, and prints the result.
 final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
+  static final String NAME = "HDFS";
+
   private final Path sources;
   private final Path directory;
   private @Nullable Process process;
@@ -21,7 +26,7 @@ final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
 
   @Override
   public String name() {
-    return "HDFS";
+    return NAME;
   }
 
   @Override
@@ -39,21 +44,16 @@ final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
   }
 
   @Override
-  public double measure(BenchmarkCase row) throws IOException {
-    if (process == null) {
-      process = launch();
-    }
+  public void prepare(BenchmarkCase row) throws IOException {
+    call("prepare", row);
+  }
+
+  @Override
+  public BenchmarkSample measure(BenchmarkCase row) throws IOException {
     if (row == VolumeBenchmarkCase.MEMORY_OF_ALL) {
-      return ProcessStats.residentBytes(process.pid()) / (double) (1 << 20);
+      return BenchmarkSample.of(ProcessStats.residentBytes(process().pid()) / (double) (1 << 20));
     }
-    process.outputWriter().write(row.name() + "\n");
-    process.outputWriter().flush();
-    var answer = process.inputReader().readLine();
-    if (answer == null) {
-      throw new IOException(
-          "HDFS has ended at '%s': %s".formatted(row.title(), Files.readString(log())));
-    }
-    return Double.parseDouble(answer);
+    return BenchmarkSample.of(Double.parseDouble(call("measure", row)));
   }
 
   @Override
@@ -61,6 +61,23 @@ final class HdfsCluster implements ClusterBenchmarkTarget<BenchmarkCase> {
     if (process != null) {
       process.destroyForcibly().onExit().join();
     }
+  }
+
+  private String call(String verb, BenchmarkCase row) throws IOException {
+    process().outputWriter().append(verb + " " + row.name() + "\n").flush();
+    var answer = process().inputReader().readLine();
+    if (answer == null) {
+      throw new IOException(
+          "HDFS has ended at '%s': %s".formatted(row.title(), Files.readString(log())));
+    }
+    return answer;
+  }
+
+  private Process process() throws IOException {
+    if (process == null) {
+      process = launch();
+    }
+    return process;
   }
 
   private Process launch() throws IOException {

@@ -1,5 +1,7 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.BenchmarkSample;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
 import io.lumeo.benchmarks.FioProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,11 +13,13 @@ import java.util.Optional;
 /// An upper bound for write performance: three concurrent writers to local files, without a
 /// network.
 record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
+  static final String NAME = "three plain writers";
+
   private static final int COPIES = 3;
 
   @Override
   public String name() {
-    return "three plain writers";
+    return NAME;
   }
 
   @Override
@@ -27,7 +31,7 @@ record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<Volu
   }
 
   @Override
-  public double measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
+  public BenchmarkSample measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
     if (row == VolumeBenchmarkCase.STREAM_WRITE) {
       close();
       return rate("--rw=write", "--bs=1M", "--fallocate=none", "--end_fsync=1");
@@ -52,14 +56,14 @@ record LocalWriteBaseline(Path directory) implements ClusterBenchmarkTarget<Volu
   }
 
   /// Returns the rate of requests that reach all three files, per second.
-  private double rate(String... options) throws IOException, InterruptedException {
+  private BenchmarkSample rate(String... options) throws IOException, InterruptedException {
     var job = new ArrayList<>(List.of(options));
     job.addAll(
         List.of("--thread", "--group_reporting", "--size=" + VolumeWorkloadRunner.STREAM_BYTES));
     for (int copy = 0; copy < COPIES; copy++) {
       job.addAll(List.of("--name=copy", "--filename=" + file(copy)));
     }
-    return FioProcess.requestsPerSecond(job) / COPIES;
+    return BenchmarkSample.of(FioProcess.requestsPerSecond(job) / COPIES);
   }
 
   private Path file(int copy) {

@@ -2,6 +2,8 @@ package io.lumeo.benchmarks.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import java.net.URI;
+import java.util.regex.Pattern;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
@@ -21,11 +23,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// Runs `lumeo cluster up` as a user would, except that killed nodes are not restarted.
-final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
+public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofMillis(100);
   private static final ClusterVolumeChange.Options THREE_REPLICAS =
       new ClusterVolumeChange.Options(3, 1, false, null, false);
+  private static final Pattern S3_URL = Pattern.compile("S3 +(http\\S+)");
 
   private final Path lumeo;
   private final Path directory;
@@ -33,8 +36,8 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
   private @Nullable BenchmarkSubprocess program;
   private @Nullable ClusterAdminClient admin;
 
-  LumeoBenchmarkCluster(Path lumeo, Path scratch) {
-    this.lumeo = lumeo;
+  public LumeoBenchmarkCluster(Path root, Path scratch) {
+    this.lumeo = root.resolve("bin/lumeo");
     this.directory = scratch.resolve("cluster");
   }
 
@@ -45,16 +48,28 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   @Override
   public Duration start() throws IOException, InterruptedException {
-    var log = directory.resolveSibling("up.log");
     long began = System.nanoTime();
     program =
         BenchmarkSubprocess.launch(
-            log,
+            log(),
             List.of(lumeo.toString(), "cluster", "up", directory.toString(), "--restart-after=1h"));
-    await("start", () -> Files.readString(log).contains("nbd+unix:"));
+    await("start", () -> Files.readString(log()).contains("nbd+unix:"));
     var took = Duration.ofNanos(System.nanoTime() - began);
     admin = ClusterAdminClient.open(directory.resolve("admin"));
     return took;
+  }
+
+  /// Runs a `lumeo` command on the started cluster, and returns its output.
+  public String run(String... arguments) throws IOException, InterruptedException {
+    var command = new ArrayList<>(List.of(lumeo.toString()));
+    command.addAll(List.of(arguments));
+    command.add("--dir=" + directory);
+    return BenchmarkSubprocess.run(command);
+  }
+
+  /// Returns the S3 endpoint that the started cluster has printed.
+  public URI s3Url() throws IOException {
+    return URI.create(S3_URL.matcher(Files.readString(log())).results().findFirst().orElseThrow().group(1));
   }
 
   /// Returns the admin client. The cluster must be started.
@@ -182,6 +197,10 @@ final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   private <R extends Record> R call(ClusterAdminRequest<R> request) throws IOException {
     return admin().call(request);
+  }
+
+  private Path log() {
+    return directory.resolveSibling("up.log");
   }
 
   private String uuid(String name) {

@@ -25,7 +25,7 @@ final class LumeoFileCluster implements FileClusterUnderTest {
   private @Nullable ClusterFileStore files;
 
   LumeoFileCluster(Path root, Path directory) {
-    cluster = new LumeoBenchmarkCluster(root.resolve("bin/lumeo"), directory);
+    cluster = new LumeoBenchmarkCluster(root, directory);
   }
 
   @Override

@@ -1,19 +1,23 @@
 package io.lumeo.benchmarks.cluster;
 
-/// The volume measurements, in execution order: the last ones kill nodes, which are not restarted.
+import io.lumeo.benchmarks.measurement.BenchmarkCase;
+
+/// The volume measurements, in execution order. High queue depths come first, because they warm
+/// up a JVM sooner. The cases from `START` on use a new cluster; the last ones kill nodes, which are
+/// not restarted.
 enum VolumeBenchmarkCase implements BenchmarkCase {
-  START("start of a new cluster", Kind.ONCE, "%,.1f s"),
-  STREAM_WRITE("512 MiB streamed and flushed", Kind.RATE, "%,.0f MiB/s"),
-  STREAM_READ("512 MiB read as a stream", Kind.RATE, "%,.0f MiB/s"),
-  READ_1("4 KiB random read, depth 1", Kind.RATE, "%,.0f/s"),
+  STREAM_WRITE("512 MiB streamed and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),
+  STREAM_READ("512 MiB read as a stream", Kind.THROUGHPUT, "%,.0f MiB/s"),
   READ_16("4 KiB random read, depth 16", Kind.RATE, "%,.0f/s"),
-  WRITE_1("4 KiB random write, no flush, depth 1", Kind.RATE, "%,.0f/s"),
+  READ_1("4 KiB random read, depth 1", Kind.RATE, "%,.0f/s"),
   WRITE_16("4 KiB random write, no flush, depth 16", Kind.RATE, "%,.0f/s"),
-  FLUSHED_1("4 KiB random write, each flushed, depth 1", Kind.RATE, "%,.0f/s"),
+  WRITE_1("4 KiB random write, no flush, depth 1", Kind.RATE, "%,.0f/s"),
   FLUSHED_16("4 KiB random write, each flushed, depth 16", Kind.RATE, "%,.0f/s"),
+  FLUSHED_1("4 KiB random write, each flushed, depth 1", Kind.RATE, "%,.0f/s"),
   MEMORY_OF_DATANODE("memory of a datanode", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_MASTER("memory of a master", Kind.ONCE, "%,.0f MiB"),
   MEMORY_OF_ALL("memory of all nodes", Kind.ONCE, "%,.0f MiB"),
+  START("start of a new cluster", Kind.ONCE, "%,.1f s"),
   SNAPSHOT("snapshot of a full volume", Kind.TIME, "%,.1f ms"),
   CLONE("clone of a full volume", Kind.TIME, "%,.1f ms"),
   REPAIR("1 GiB whole again after a datanode is killed", Kind.ONCE, "%,.1f s"),

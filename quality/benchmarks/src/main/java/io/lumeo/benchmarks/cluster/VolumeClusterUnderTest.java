@@ -1,12 +1,13 @@
 package io.lumeo.benchmarks.cluster;
 
+import java.util.stream.Stream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
 /// A cluster of three masters and four datanodes that keeps thin volumes in three replicas.
-interface VolumeClusterUnderTest extends Closeable {
+public interface VolumeClusterUnderTest extends Closeable {
   String name();
 
   /// Creates the cluster and waits until it is ready.
@@ -37,6 +38,11 @@ interface VolumeClusterUnderTest extends Closeable {
 
   /// The processes of other nodes.
   List<Long> gateways() throws IOException;
+
+  /// The processes of all nodes, before any is killed.
+  default List<Long> nodes() throws IOException {
+    return Stream.of(masters(), datanodes(), gateways()).flatMap(List::stream).toList();
+  }
 
   /// The process of the leading master.
   long leader() throws IOException, InterruptedException;

@@ -1,5 +1,8 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.measurement.BenchmarkSample;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
+import java.util.DoubleSummaryStatistics;
 import io.lumeo.benchmarks.FioProcess;
 import io.lumeo.benchmarks.ProcessStats;
 import java.io.IOException;
@@ -24,6 +27,10 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
   /// The duration of a round of random requests.
   static final String ROUND = "--runtime=2";
 
+  /// A fully written volume, which is the cluster's only data in the repair case.
+  private static final String FULL = "full";
+
+  private static final String SNAPSHOTTED = "snapshotted";
   private static final long SMALL_BYTES = 32L << 20;
   private static final long SPARSE_BYTES = 16L << 30;
   private static final Duration UNTIL_KILL = Duration.ofSeconds(3);
@@ -32,6 +39,7 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
   private final VolumeClusterUnderTest cluster;
   private final List<String> streamed = new ArrayList<>();
   private final Set<String> filled = new HashSet<>();
+  private boolean started;
   private int snapshots;
   private int clones;
   private double growingPauseMillis;
@@ -46,32 +54,68 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
   }
 
   @Override
-  public Optional<String> unsupportedReason(VolumeBenchmarkCase row) {
-    return Optional.empty();
+  public void prepare(VolumeBenchmarkCase row) throws IOException, InterruptedException {
+    if (row == VolumeBenchmarkCase.START) {
+      return;
+    }
+    if (!started) {
+      start();
+    }
+    if (row != VolumeBenchmarkCase.STREAM_WRITE) {
+      while (!streamed.isEmpty()) {
+        cluster.delete(streamed.removeFirst());
+      }
+      filled(FULL, FULL_BYTES);
+    }
   }
 
   @Override
-  public double measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
+  public BenchmarkSample measure(VolumeBenchmarkCase row) throws IOException, InterruptedException {
     return switch (row) {
-      case START -> millis(cluster.start()) / 1000;
       case STREAM_WRITE -> streamToNewVolume();
-      case STREAM_READ -> stream(full(), "read", STREAM_BYTES);
-      case READ_1 -> random(STREAM_BYTES, List.of("--rw=randread", "--iodepth=1"));
-      case READ_16 -> random(STREAM_BYTES, List.of("--rw=randread", "--iodepth=16"));
-      case WRITE_1 -> randomWrites(List.of("--iodepth=1", "--end_fsync=1"));
-      case WRITE_16 -> randomWrites(List.of("--iodepth=16", "--end_fsync=1"));
-      case FLUSHED_1 -> randomWrites(cluster.durableWrites(1));
-      case FLUSHED_16 -> randomWrites(cluster.durableWrites(16));
-      case MEMORY_OF_DATANODE -> Collections.max(residentMebibytes(cluster.datanodes()));
-      case MEMORY_OF_MASTER -> Collections.max(residentMebibytes(cluster.masters()));
-      case MEMORY_OF_ALL -> memoryOfAll();
-      case SNAPSHOT -> millis(cluster.snapshot(full(), "snapshot-" + snapshots++));
-      case CLONE -> millis(cluster.clone(full(), "snapshot-0", "clone-" + clones++));
-      case REPAIR -> repair();
-      case LEADER_KILLED -> killLeader();
-      case LEADER_KILLED_GROWING -> growingPauseMillis;
+      case STREAM_READ -> sample(stream(FULL, "read", STREAM_BYTES));
+      case READ_1 -> random(FULL, STREAM_BYTES, "randread", List.of("--iodepth=1"));
+      case READ_16 -> random(FULL, STREAM_BYTES, "randread", List.of("--iodepth=16"));
+      case WRITE_1 -> randomWrites(FULL, List.of("--iodepth=1", "--end_fsync=1"));
+      case WRITE_16 -> randomWrites(FULL, List.of("--iodepth=16", "--end_fsync=1"));
+      case FLUSHED_1, FLUSHED_16 -> flushedWrites(FULL, row);
+      case MEMORY_OF_DATANODE -> BenchmarkSample.of(residentMebibytes(cluster.datanodes()).getMax());
+      case MEMORY_OF_MASTER -> BenchmarkSample.of(residentMebibytes(cluster.masters()).getMax());
+      case MEMORY_OF_ALL -> BenchmarkSample.of(residentMebibytes(cluster.nodes()).getSum());
+      case START -> BenchmarkSample.of(millis(start()) / 1000);
+      case SNAPSHOT -> BenchmarkSample.of(millis(snapshot(FULL)));
+      case CLONE -> BenchmarkSample.of(millis(cluster.clone(FULL, "snapshot-0", "clone-" + clones++)));
+      case REPAIR -> BenchmarkSample.of(repair());
+      case LEADER_KILLED -> BenchmarkSample.of(killLeader());
+      case LEADER_KILLED_GROWING -> BenchmarkSample.of(growingPauseMillis);
       case DATANODE_KILLED ->
-          pausesAroundKill(List.of(overwriter()), cluster.fullestDatanode()).getFirst();
+          BenchmarkSample.of(pausesAroundKill(List.of(overwriter()), cluster.fullestDatanode()).getFirst());
+    };
+  }
+
+  /// Returns a view of this cluster that takes a snapshot before each round of flushed writes. It
+  /// uses a volume of its own, so that the other rounds write to unshared blocks.
+  ClusterBenchmarkTarget<VolumeBenchmarkCase> afterSnapshot() {
+    return new ClusterBenchmarkTarget<>() {
+      @Override
+      public String name() {
+        return cluster.name() + ", snapshot";
+      }
+
+      @Override
+      public void prepare(VolumeBenchmarkCase row) throws IOException, InterruptedException {
+        filled(SNAPSHOTTED, FULL_BYTES);
+      }
+
+      @Override
+      public BenchmarkSample measure(VolumeBenchmarkCase row)
+          throws IOException, InterruptedException {
+        snapshot(SNAPSHOTTED);
+        return flushedWrites(SNAPSHOTTED, row);
+      }
+
+      @Override
+      public void close() {}
     };
   }
 
@@ -80,51 +124,54 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     cluster.close();
   }
 
-  private double streamToNewVolume() throws IOException, InterruptedException {
+  private Duration start() throws IOException, InterruptedException {
+    started = true;
+    return cluster.start();
+  }
+
+  private Duration snapshot(String volume) throws IOException, InterruptedException {
+    return cluster.snapshot(volume, "snapshot-" + snapshots++);
+  }
+
+  private BenchmarkSample streamToNewVolume() throws IOException, InterruptedException {
     var volume = "stream-" + streamed.size();
     cluster.create(volume, STREAM_BYTES);
     streamed.add(volume);
-    return stream(volume, "write", STREAM_BYTES);
-  }
-
-  /// Returns a fully written 1 GiB volume, the cluster's only data until the repair case.
-  private String full() throws IOException, InterruptedException {
-    while (!streamed.isEmpty()) {
-      cluster.delete(streamed.removeFirst());
-    }
-    return filled("full", FULL_BYTES);
+    return sample(stream(volume, "write", STREAM_BYTES));
   }
 
   private String filled(String volume, long sizeBytes) throws IOException, InterruptedException {
     if (filled.add(volume)) {
       cluster.create(volume, sizeBytes);
-      stream(volume, "write", sizeBytes);
+      FioProcess.run(stream(volume, "write", sizeBytes));
     }
     return volume;
   }
 
-  /// Returns the throughput in MiB/s, including the final flush.
-  private double stream(String volume, String direction, long bytes)
+  /// Returns a job of 1 MiB requests, whose time includes the final flush.
+  private List<String> stream(String volume, String direction, long bytes) {
+    return job(volume, bytes, "--rw=" + direction, "--bs=1M", "--iodepth=16", "--end_fsync=1");
+  }
+
+  private BenchmarkSample flushedWrites(String volume, VolumeBenchmarkCase row)
       throws IOException, InterruptedException {
-    return FioProcess.rateOf(
-        job(volume, bytes, "--rw=" + direction, "--bs=1M", "--iodepth=16", "--end_fsync=1"));
+    return randomWrites(volume, cluster.durableWrites(row == VolumeBenchmarkCase.FLUSHED_1 ? 1 : 16));
   }
 
-  private double randomWrites(List<String> how) throws IOException, InterruptedException {
-    return random(FULL_BYTES, Stream.concat(Stream.of("--rw=randwrite"), how.stream()).toList());
+  private BenchmarkSample randomWrites(String volume, List<String> how)
+      throws IOException, InterruptedException {
+    return random(volume, FULL_BYTES, "randwrite", how);
   }
 
-  private double random(long bytes, List<String> how) throws IOException, InterruptedException {
-    var job = job(full(), bytes, "--bs=4096", "--norandommap", "--time_based", ROUND);
+  private BenchmarkSample random(String volume, long bytes, String pattern, List<String> how)
+      throws IOException, InterruptedException {
+    var job = job(volume, bytes, "--rw=" + pattern, "--bs=4096", "--norandommap", "--time_based", ROUND);
     job.addAll(how);
-    return FioProcess.rateOf(job);
+    return sample(job);
   }
 
-  private double memoryOfAll() throws IOException {
-    var all = new ArrayList<>(cluster.masters());
-    all.addAll(cluster.datanodes());
-    all.addAll(cluster.gateways());
-    return residentMebibytes(all).stream().mapToDouble(Double::doubleValue).sum();
+  private BenchmarkSample sample(List<String> job) throws IOException, InterruptedException {
+    return BenchmarkSample.of(cluster.nodes(), () -> FioProcess.run(job));
   }
 
   private double repair() throws IOException, InterruptedException {
@@ -192,10 +239,10 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
     ProcessHandle.of(pid).orElseThrow().destroyForcibly();
   }
 
-  private static List<Double> residentMebibytes(List<Long> pids) throws IOException {
-    var sizes = new ArrayList<Double>();
+  private static DoubleSummaryStatistics residentMebibytes(List<Long> pids) throws IOException {
+    var sizes = new DoubleSummaryStatistics();
     for (long pid : pids) {
-      sizes.add(ProcessStats.residentBytes(pid) / (double) (1 << 20));
+      sizes.accept(ProcessStats.residentBytes(pid) / (double) (1 << 20));
     }
     return sizes;
   }

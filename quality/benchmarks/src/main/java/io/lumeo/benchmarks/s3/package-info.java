@@ -1,0 +1,5 @@
+/// Compares the S3 gateway with MinIO and SeaweedFS.
+@NullMarked
+package io.lumeo.benchmarks.s3;
+
+import org.jspecify.annotations.NullMarked;
