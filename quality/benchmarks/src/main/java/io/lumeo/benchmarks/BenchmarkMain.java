@@ -1,7 +1,5 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.measurement.ClusterSelection;
-import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.cluster.ClusterBenchmark;
 import io.lumeo.benchmarks.cluster.ErasureCodingBenchmark;
 import io.lumeo.benchmarks.cluster.FilesBenchmark;
@@ -11,6 +9,9 @@ import io.lumeo.benchmarks.hosts.DoctorBenchmark;
 import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
 import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
+import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.report.BenchmarkReport;
+import io.lumeo.benchmarks.s3.S3Benchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,7 +81,13 @@ public final class BenchmarkMain {
             switch (name) {
               case "hosts" -> HOSTS.parts().stream();
               case "cluster" ->
-                  Stream.of("cluster-volumes", "cluster-operations", "cluster-s3", "cluster-files", "cluster-listing", "erasure");
+                  Stream.of(
+                      "cluster-volumes",
+                      "cluster-operations",
+                      "cluster-s3",
+                      "cluster-files",
+                      "cluster-listing",
+                      "erasure");
               case "peers" -> Stream.of("peers", "flushes");
               default -> Stream.of(name);
             })
@@ -94,7 +101,7 @@ public final class BenchmarkMain {
     for (var chapter : CHAPTERS) {
       sections.add(new BenchmarkReport.Section(chapter.title(), parts(chapter.parts())));
     }
-    Files.writeString(page, report.text(sections));
+    BenchmarkReport.write(page, report.text(sections));
   }
 
   private void some(List<String> names) throws IOException, InterruptedException, RunnerException {
@@ -112,13 +119,15 @@ public final class BenchmarkMain {
   private void renew(Map<String, List<BenchmarkResult>> measured)
       throws IOException, InterruptedException {
     var report = new BenchmarkReport(LocalDate.now(ZoneOffset.UTC), MachineDescription.lines());
+    var text = Files.readString(page);
     for (var chapter : CHAPTERS) {
       if (measured.keySet().containsAll(chapter.parts())) {
         var figures = chapter.parts().stream().map(measured::get).flatMap(List::stream).toList();
         var section = new BenchmarkReport.Section(chapter.title(), figures);
-        Files.writeString(page, report.renewed(Files.readString(page), section));
+        text = report.renewed(text, section);
       }
     }
+    BenchmarkReport.write(page, text);
   }
 
   private List<BenchmarkResult> parts(List<String> names)
@@ -133,6 +142,7 @@ public final class BenchmarkMain {
   private List<BenchmarkResult> part(String name)
       throws IOException, InterruptedException, RunnerException {
     return switch (name) {
+      case "page" -> List.of(); // measures nothing, so that only the page is rendered again
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "store" -> StoreBenchmark.run(scratch);

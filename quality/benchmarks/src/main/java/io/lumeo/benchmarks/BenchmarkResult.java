@@ -47,7 +47,8 @@ public record BenchmarkResult(
       List<Double> theirs,
       DoubleFunction<String> text,
       Target target) {
-    var measured = text.apply(Medians.median(ours)) + " beside " + text.apply(Medians.median(theirs));
+    var measured =
+        text.apply(Medians.median(ours)) + " beside " + text.apply(Medians.median(theirs));
     return new BenchmarkResult(what, measured, Medians.ofRatios(ours, theirs), "×", target);
   }
 
@@ -56,7 +57,7 @@ public record BenchmarkResult(
   }
 
   /// A row of the report's table.
-  String row() {
+  public String row() {
     return "| %s | %s | %s | %s | %s |"
         .formatted(what, measured, quantity(), target.description(unit), verdict());
   }

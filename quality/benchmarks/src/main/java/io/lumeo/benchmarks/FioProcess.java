@@ -30,7 +30,8 @@ public final class FioProcess {
     var fields = fields(command);
     double rate = Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
     double seconds =
-        Math.max(Long.parseLong(fields[READ_IOPS + 1]), Long.parseLong(fields[WRITE_IOPS + 1])) / 1e3;
+        Math.max(Long.parseLong(fields[READ_IOPS + 1]), Long.parseLong(fields[WRITE_IOPS + 1]))
+            / 1e3;
     return new Work(rate * seconds, seconds);
   }
 

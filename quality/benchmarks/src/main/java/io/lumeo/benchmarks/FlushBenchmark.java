@@ -35,7 +35,10 @@ final class FlushBenchmark {
                   .formatted(ground == InitialState.MAPPED ? "mapped" : "new", depth);
           Target ofRawFile = depth == 16 ? new Target.AtLeast(0.8) : new Target.None();
           figures.addAll(
-              turns.measure(title, one -> rate(one, ground, depth), peer -> peer.equals(file.name()) ? ofRawFile : new Target.None()));
+              turns.measure(
+                  title,
+                  one -> rate(one, ground, depth),
+                  peer -> peer.equals(file.name()) ? ofRawFile : new Target.None()));
         }
       }
       return figures;

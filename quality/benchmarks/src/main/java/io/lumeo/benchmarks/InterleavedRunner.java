@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
-import io.lumeo.benchmarks.measurement.JitWarmUp;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.benchmarks.measurement.JitWarmUp;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
-import java.nio.file.DirectoryIteratorException;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

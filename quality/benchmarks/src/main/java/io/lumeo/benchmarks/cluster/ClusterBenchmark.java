@@ -1,19 +1,18 @@
 package io.lumeo.benchmarks.cluster;
 
-import io.lumeo.benchmarks.measurement.ClusterMeasurements;
-import io.lumeo.benchmarks.measurement.ClusterSelection;
-import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
-import io.lumeo.benchmarks.cluster.CephBenchmarkCluster.Mode;
-import java.util.EnumSet;
-import java.util.Set;
 import io.lumeo.benchmarks.BenchmarkResult;
 import io.lumeo.benchmarks.BenchmarkResult.Target;
+import io.lumeo.benchmarks.cluster.CephBenchmarkCluster.Mode;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
+import io.lumeo.benchmarks.measurement.ClusterMeasurements;
+import io.lumeo.benchmarks.measurement.ClusterSelection;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Compares a Lumeo cluster with Ceph, HDFS and three local writers. All systems run throughout and
 /// alternate on each case.
@@ -48,7 +47,8 @@ public final class ClusterBenchmark {
       throws IOException, InterruptedException {
     var figures = new ArrayList<BenchmarkResult>();
     try (var clusters = new ClusterSelection<VolumeBenchmarkCase>(scratch)) {
-      clusters.add("lumeo", home -> new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root, home)));
+      clusters.add(
+          "lumeo", home -> new VolumeWorkloadRunner(new LumeoBenchmarkCluster(root, home)));
       clusters.add("ceph", home -> ceph(home, Mode.SECURE));
       clusters.add("ceph-unencrypted", home -> ceph(home, Mode.UNENCRYPTED));
       clusters.add("hdfs", home -> new HdfsCluster(root, home));
@@ -69,10 +69,14 @@ public final class ClusterBenchmark {
       throws IOException, InterruptedException {
     var rounds = new ClusterMeasurements<>(row, systems);
     if (FLUSHED.contains(row) && systems.getFirst() instanceof VolumeWorkloadRunner ours) {
-      rounds.addVariant("just after a snapshot : without a snapshot", ours.afterSnapshot(), new Target.AtLeast(0.7));
+      rounds.addVariant(
+          "just after a snapshot : without a snapshot",
+          ours.afterSnapshot(),
+          new Target.AtLeast(0.7));
     }
     var figures = new ArrayList<>(rounds.measure(peer -> target(row, peer)));
-    figures.removeIf(figure -> figure.what().endsWith(LocalWriteBaseline.NAME) && Double.isNaN(figure.value()));
+    figures.removeIf(
+        figure -> figure.what().endsWith(LocalWriteBaseline.NAME) && Double.isNaN(figure.value()));
     rounds.ourMedian().flatMap(median -> promise(row, median)).ifPresent(figures::add);
     return figures;
   }

@@ -1,8 +1,8 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.BenchmarkThreads;
 import io.lumeo.benchmarks.measurement.BenchmarkSample;
 import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
-import io.lumeo.benchmarks.BenchmarkThreads;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,18 +51,19 @@ final class FileWorkloadRunner implements ClusterBenchmarkTarget<FileBenchmarkCa
   @Override
   public BenchmarkSample measure(FileBenchmarkCase row) throws IOException, InterruptedException {
     long began = System.nanoTime();
-    return BenchmarkSample.of(switch (row) {
-      case UPLOAD -> uploadLarge() / secondsSince(began);
-      case DOWNLOAD -> download("large/0", LARGE_MIB * MIB) / secondsSince(began);
-      case SMALL_UPLOADS_1 -> uploadSmall(1) / secondsSince(began);
-      case SMALL_UPLOADS_16 -> uploadSmall(16) / secondsSince(began);
-      case SMALL_DOWNLOADS_1 -> downloadSmall(1) / secondsSince(began);
-      case SMALL_DOWNLOADS_16 -> downloadSmall(16) / secondsSince(began);
-      case LISTING -> {
-        require((long) THOUSAND * THOUSAND, cluster.list("million"), "files");
-        yield secondsSince(began);
-      }
-    });
+    return BenchmarkSample.of(
+        switch (row) {
+          case UPLOAD -> uploadLarge() / secondsSince(began);
+          case DOWNLOAD -> download("large/0", LARGE_MIB * MIB) / secondsSince(began);
+          case SMALL_UPLOADS_1 -> uploadSmall(1) / secondsSince(began);
+          case SMALL_UPLOADS_16 -> uploadSmall(16) / secondsSince(began);
+          case SMALL_DOWNLOADS_1 -> downloadSmall(1) / secondsSince(began);
+          case SMALL_DOWNLOADS_16 -> downloadSmall(16) / secondsSince(began);
+          case LISTING -> {
+            require((long) THOUSAND * THOUSAND, cluster.list("million"), "files");
+            yield secondsSince(began);
+          }
+        });
   }
 
   @Override

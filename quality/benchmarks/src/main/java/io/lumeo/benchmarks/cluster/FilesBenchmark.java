@@ -1,9 +1,9 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.BenchmarkResult;
+import io.lumeo.benchmarks.BenchmarkResult.Target;
 import io.lumeo.benchmarks.measurement.ClusterMeasurements;
 import io.lumeo.benchmarks.measurement.ClusterSelection;
-import io.lumeo.benchmarks.BenchmarkResult.Target;
-import io.lumeo.benchmarks.BenchmarkResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

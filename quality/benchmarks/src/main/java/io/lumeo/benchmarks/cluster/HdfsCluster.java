@@ -1,9 +1,9 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.ProcessStats;
 import io.lumeo.benchmarks.measurement.BenchmarkCase;
 import io.lumeo.benchmarks.measurement.BenchmarkSample;
 import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
-import io.lumeo.benchmarks.ProcessStats;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.lumeo.benchmarks.cluster;
 
+import io.lumeo.benchmarks.FioProcess;
 import io.lumeo.benchmarks.measurement.BenchmarkSample;
 import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
-import io.lumeo.benchmarks.FioProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

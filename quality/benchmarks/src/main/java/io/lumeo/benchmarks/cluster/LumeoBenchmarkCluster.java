@@ -2,14 +2,13 @@ package io.lumeo.benchmarks.cluster;
 
 import static java.util.Objects.requireNonNull;
 
-import java.net.URI;
-import java.util.regex.Pattern;
 import io.lumeo.benchmarks.BenchmarkSubprocess;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Runs `lumeo cluster up` as a user would, except that killed nodes are not restarted.
@@ -69,7 +69,8 @@ public final class LumeoBenchmarkCluster implements VolumeClusterUnderTest {
 
   /// Returns the S3 endpoint that the started cluster has printed.
   public URI s3Url() throws IOException {
-    return URI.create(S3_URL.matcher(Files.readString(log())).results().findFirst().orElseThrow().group(1));
+    return URI.create(
+        S3_URL.matcher(Files.readString(log())).results().findFirst().orElseThrow().group(1));
   }
 
   /// Returns the admin client. The cluster must be started.

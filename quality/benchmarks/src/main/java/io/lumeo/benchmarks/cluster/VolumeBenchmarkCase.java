@@ -2,8 +2,8 @@ package io.lumeo.benchmarks.cluster;
 
 import io.lumeo.benchmarks.measurement.BenchmarkCase;
 
-/// The volume measurements, in execution order. High queue depths come first, because they warm
-/// up a JVM sooner. The cases from `START` on use a new cluster; the last ones kill nodes, which are
+/// The volume measurements, in execution order. High queue depths come first, because they warm up
+/// a JVM sooner. The cases from `START` on use a new cluster; the last ones kill nodes, which are
 /// not restarted.
 enum VolumeBenchmarkCase implements BenchmarkCase {
   STREAM_WRITE("512 MiB streamed and flushed", Kind.THROUGHPUT, "%,.0f MiB/s"),

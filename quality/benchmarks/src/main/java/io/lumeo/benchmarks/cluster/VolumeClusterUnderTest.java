@@ -1,10 +1,10 @@
 package io.lumeo.benchmarks.cluster;
 
-import java.util.stream.Stream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A cluster of three masters and four datanodes that keeps thin volumes in three replicas.
 public interface VolumeClusterUnderTest extends Closeable {

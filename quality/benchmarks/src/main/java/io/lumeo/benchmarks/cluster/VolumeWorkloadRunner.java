@@ -1,23 +1,20 @@
 package io.lumeo.benchmarks.cluster;
 
-import io.lumeo.benchmarks.measurement.BenchmarkSample;
-import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
-import java.util.DoubleSummaryStatistics;
 import io.lumeo.benchmarks.FioProcess;
 import io.lumeo.benchmarks.ProcessStats;
+import io.lumeo.benchmarks.measurement.BenchmarkSample;
+import io.lumeo.benchmarks.measurement.ClusterBenchmarkTarget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.DoubleSummaryStatistics;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /// Runs the volume benchmark cases as fio jobs, identically for every cluster.
 final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchmarkCase> {
@@ -79,17 +76,20 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
       case WRITE_1 -> randomWrites(FULL, List.of("--iodepth=1", "--end_fsync=1"));
       case WRITE_16 -> randomWrites(FULL, List.of("--iodepth=16", "--end_fsync=1"));
       case FLUSHED_1, FLUSHED_16 -> flushedWrites(FULL, row);
-      case MEMORY_OF_DATANODE -> BenchmarkSample.of(residentMebibytes(cluster.datanodes()).getMax());
+      case MEMORY_OF_DATANODE ->
+          BenchmarkSample.of(residentMebibytes(cluster.datanodes()).getMax());
       case MEMORY_OF_MASTER -> BenchmarkSample.of(residentMebibytes(cluster.masters()).getMax());
       case MEMORY_OF_ALL -> BenchmarkSample.of(residentMebibytes(cluster.nodes()).getSum());
       case START -> BenchmarkSample.of(millis(start()) / 1000);
       case SNAPSHOT -> BenchmarkSample.of(millis(snapshot(FULL)));
-      case CLONE -> BenchmarkSample.of(millis(cluster.clone(FULL, "snapshot-0", "clone-" + clones++)));
+      case CLONE ->
+          BenchmarkSample.of(millis(cluster.clone(FULL, "snapshot-0", "clone-" + clones++)));
       case REPAIR -> BenchmarkSample.of(repair());
       case LEADER_KILLED -> BenchmarkSample.of(killLeader());
       case LEADER_KILLED_GROWING -> BenchmarkSample.of(growingPauseMillis);
       case DATANODE_KILLED ->
-          BenchmarkSample.of(pausesAroundKill(List.of(overwriter()), cluster.fullestDatanode()).getFirst());
+          BenchmarkSample.of(
+              pausesAroundKill(List.of(overwriter()), cluster.fullestDatanode()).getFirst());
     };
   }
 
@@ -155,7 +155,8 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
 
   private BenchmarkSample flushedWrites(String volume, VolumeBenchmarkCase row)
       throws IOException, InterruptedException {
-    return randomWrites(volume, cluster.durableWrites(row == VolumeBenchmarkCase.FLUSHED_1 ? 1 : 16));
+    return randomWrites(
+        volume, cluster.durableWrites(row == VolumeBenchmarkCase.FLUSHED_1 ? 1 : 16));
   }
 
   private BenchmarkSample randomWrites(String volume, List<String> how)
@@ -165,7 +166,8 @@ final class VolumeWorkloadRunner implements ClusterBenchmarkTarget<VolumeBenchma
 
   private BenchmarkSample random(String volume, long bytes, String pattern, List<String> how)
       throws IOException, InterruptedException {
-    var job = job(volume, bytes, "--rw=" + pattern, "--bs=4096", "--norandommap", "--time_based", ROUND);
+    var job =
+        job(volume, bytes, "--rw=" + pattern, "--bs=4096", "--norandommap", "--time_based", ROUND);
     job.addAll(how);
     return sample(job);
   }

@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.DoubleFunction;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
@@ -44,7 +43,8 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
   /// Adds another way to run the case on the first system, to be compared with the usual way.
   ///
   /// @param comparison follows the title of the case in the result
-  public void addVariant(String comparison, ClusterBenchmarkTarget<? super R> system, Target target) {
+  public void addVariant(
+      String comparison, ClusterBenchmarkTarget<? super R> system, Target target) {
     variants.add(new Variant<>(comparison, system, target));
   }
 
@@ -56,17 +56,24 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
       throws IOException, InterruptedException {
     measureAll();
     var results = new ArrayList<BenchmarkResult>();
-    ourMedian().ifPresent(median -> {
-      var peers = systems.subList(1, systems.size());
-      peers.forEach(peer -> results.add(beside(peer, median, target.apply(peer.name()))));
-      variants.forEach(one -> results.add(ratio(row.title() + ", " + one.comparison(), one.system().name(), ours, one.target())));
-      peers.stream()
-          .map(ClusterBenchmarkTarget::name)
-          .filter(peer -> hasCpuTime(ours) && hasCpuTime(peer))
-          .forEach(peer -> results.add(cpuTime(peer)));
-      Optional.ofNullable(warmUps.get(ours))
-          .ifPresent(warmUp -> results.add(warmUp.result(row.title(), median, row::text)));
-    });
+    ourMedian()
+        .ifPresent(median -> {
+          var peers = systems.subList(1, systems.size());
+          peers.forEach(peer -> results.add(beside(peer, median, target.apply(peer.name()))));
+          variants.forEach(one ->
+              results.add(
+                  ratio(
+                      row.title() + ", " + one.comparison(),
+                      one.system().name(),
+                      ours,
+                      one.target())));
+          peers.stream()
+              .map(ClusterBenchmarkTarget::name)
+              .filter(peer -> hasCpuTime(ours) && hasCpuTime(peer))
+              .forEach(peer -> results.add(cpuTime(peer)));
+          Optional.ofNullable(warmUps.get(ours))
+              .ifPresent(warmUp -> results.add(warmUp.result(row.title(), median, row::text)));
+        });
     return results;
   }
 
@@ -107,7 +114,8 @@ public final class ClusterMeasurements<R extends BenchmarkCase> {
     return sample;
   }
 
-  private BenchmarkResult beside(ClusterBenchmarkTarget<? super R> peer, double ourMedian, Target target) {
+  private BenchmarkResult beside(
+      ClusterBenchmarkTarget<? super R> peer, double ourMedian, Target target) {
     var what = row.title() + " : " + peer.name();
     var unsupported = peer.unsupportedReason(row);
     if (unsupported.isPresent()) {

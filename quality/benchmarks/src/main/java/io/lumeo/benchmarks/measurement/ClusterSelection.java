@@ -1,5 +1,6 @@
 package io.lumeo.benchmarks.measurement;
 
+import io.lumeo.benchmarks.DirectoryCleaner;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -7,8 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-
-import io.lumeo.benchmarks.DirectoryCleaner;
 
 /// The clusters that take part in a benchmark. The system properties `systems` and `cases` narrow a
 /// run down to a comma-separated list.

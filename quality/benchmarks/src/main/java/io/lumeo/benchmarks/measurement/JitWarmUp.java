@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 ///
 /// @param cold the value of the first round
 /// @param compilerLoad the CPU time of all compiler threads in the last round, relative to its
-///     duration
+///   duration
 public record JitWarmUp(double cold, int rounds, double compilerLoad) {
   private static final double SETTLED_LOAD = 0.05;
   private static final int MAX_ROUNDS = 30;

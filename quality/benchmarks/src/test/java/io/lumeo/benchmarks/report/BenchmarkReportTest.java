@@ -1,7 +1,8 @@
-package io.lumeo.benchmarks;
+package io.lumeo.benchmarks.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.benchmarks.BenchmarkResult;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.List;
@@ -41,7 +42,7 @@ class BenchmarkReportTest {
 
     var added = report.renewed(old, new BenchmarkReport.Section("The server", List.of(figure)));
     assertThat(added)
-        .startsWith(old.substring(0, old.indexOf("\n## Remarks")))
+        .startsWith(old.substring(0, old.indexOf("\n## Methodology")))
         .contains("## The server\n\nMeasured on 2026-12-19: processor: two.\n\n| measurement")
         .contains("- **a thing never remarked on** " + UNKNOWN);
 
@@ -49,6 +50,33 @@ class BenchmarkReportTest {
     assertThat(renewed).doesNotContain("a thing never remarked on").containsOnlyOnce("## Over NBD");
     assertThat(report.renewed(renewed, new BenchmarkReport.Section("Over NBD", List.of(figure))))
         .isEqualTo(renewed);
+  }
+
+  @Test
+  void summaryRepeatsTheLatestResult() throws IOException {
+    var name = "S3 ListObjectsV2 : MinIO";
+    var old = page("another", 1);
+    assertThat(summary(old))
+        .contains("| " + name + " | not measured |")
+        .doesNotContain("another |");
+
+    var figure = new BenchmarkResult(name, "2/s", 2, "×", new BenchmarkResult.Target.AtLeast(1));
+    var renewed =
+        new BenchmarkReport(LocalDate.of(2026, 12, 19), List.of())
+            .renewed(old, new BenchmarkReport.Section("S3", List.of(figure)));
+    assertThat(summary(renewed)).contains(figure.row());
+  }
+
+  @Test
+  void chartShowsALongerTimeAsWorse() {
+    var figure =
+        new BenchmarkResult(
+            "a million files listed : HDFS", "3 s", 3, "×", new BenchmarkResult.Target.AtMost(1.5));
+    assertThat(new BenchmarkSummary(figure.row()).chart()).contains("h-90\"", ">3.00×<");
+  }
+
+  private static String summary(String page) {
+    return page.substring(0, page.indexOf("## The machine"));
   }
 
   private static String page(String what, double ratio) throws IOException {

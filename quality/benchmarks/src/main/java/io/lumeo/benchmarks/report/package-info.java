@@ -1,0 +1,5 @@
+/// Renders `docs/benchmarks.md` and its chart.
+@NullMarked
+package io.lumeo.benchmarks.report;
+
+import org.jspecify.annotations.NullMarked;
