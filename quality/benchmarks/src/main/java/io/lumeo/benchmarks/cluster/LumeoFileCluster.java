@@ -3,8 +3,9 @@ package io.lumeo.benchmarks.cluster;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.benchmarks.BenchmarkProgressLog;
-import io.lumeo.benchmarks.BenchmarkThreads;
 import io.lumeo.cluster.files.ClusterFileStore;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import java.io.IOException;
@@ -12,14 +13,19 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The file storage of `lumeo cluster up`, accessed with the client that `lumeo client` and the
 /// gateways use.
 final class LumeoFileCluster implements FileClusterUnderTest {
-  /// Enough concurrency for the masters to flush their logs in large batches.
-  private static final int FILLERS = 256;
+  private static final ClusterFileChange.UploadContent EMPTY =
+      new ClusterFileChange.UploadContent(0, 0, null, "d41d8cd98f00b204e9800998ecf8427e");
 
   private final LumeoBenchmarkCluster cluster;
   private @Nullable ClusterFileStore files;
@@ -54,21 +60,24 @@ final class LumeoFileCluster implements FileClusterUnderTest {
     return files().read(file, 0, file.sizeBytes());
   }
 
+  /// Fills all subdirectories concurrently, so that the masters commit large batches.
   @Override
   public void fill(String directory, int count) throws IOException, InterruptedException {
-    var left = new AtomicInteger(count * count);
-    var next = new AtomicInteger();
-    BenchmarkThreads.repeat(
-        FILLERS,
-        () -> left.getAndDecrement() > 0,
-        () -> {
-          int number = next.getAndIncrement();
-          if (number % (count * count / 10) == 0) {
-            BenchmarkProgressLog.print("%s has %,d files".formatted(name(), number));
-          }
-          var path = "%s/%03d/file-%03d".formatted(directory, number / count, number % count);
-          upload(path, InputStream.nullInputStream(), 0);
-        });
+    long began = System.nanoTime();
+    var fillers =
+        IntStream.range(0, count)
+            .mapToObj(number -> filler("%s/%03d".formatted(directory, number), count))
+            .toList();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var filler : threads.invokeAll(fillers)) {
+        filler.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("cannot create the files", e.getCause());
+    }
+    BenchmarkProgressLog.print(
+        "%s created %,d files in %.0f s"
+            .formatted(name(), count * count, (System.nanoTime() - began) / 1e9));
   }
 
   @Override
@@ -89,6 +98,19 @@ final class LumeoFileCluster implements FileClusterUnderTest {
       files.close();
     }
     cluster.close();
+  }
+
+  /// Sends only the metadata change of each upload, because an empty file has no data.
+  private Callable<Integer> filler(String directory, int count) {
+    return () -> {
+      for (int number = 0; number < count; number++) {
+        var path = "%s/file-%03d".formatted(directory, number);
+        var put = new ClusterFileChange.Put(path, EMPTY, new TreeMap<>(), FilePrecondition.NONE);
+        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        cluster.admin().call(new ClusterFileRequest.ApplyChange(id, put));
+      }
+      return count;
+    };
   }
 
   private ClusterFileStore files() {
