@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -26,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class LumeoFileCluster implements FileClusterUnderTest {
   private static final ClusterFileChange.UploadContent EMPTY =
       new ClusterFileChange.UploadContent(0, 0, null, "d41d8cd98f00b204e9800998ecf8427e");
+
+  // Long, because the fill saturates the masters, and an election must not end it.
+  private static final Duration FILL_ATTEMPT_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration FILL_TIMEOUT = Duration.ofMinutes(3);
 
   private final LumeoBenchmarkCluster cluster;
   private @Nullable ClusterFileStore files;
@@ -107,7 +112,9 @@ final class LumeoFileCluster implements FileClusterUnderTest {
         var path = "%s/file-%03d".formatted(directory, number);
         var put = new ClusterFileChange.Put(path, EMPTY, new TreeMap<>(), FilePrecondition.NONE);
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        cluster.admin().call(new ClusterFileRequest.ApplyChange(id, put));
+        cluster
+            .admin()
+            .call(new ClusterFileRequest.ApplyChange(id, put), FILL_ATTEMPT_TIMEOUT, FILL_TIMEOUT);
       }
       return count;
     };

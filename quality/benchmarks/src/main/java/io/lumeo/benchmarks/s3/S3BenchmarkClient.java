@@ -108,7 +108,7 @@ final class S3BenchmarkClient implements Closeable {
             + ("authorization:" + authorization(method, path, query) + "\n")
             + ("content-length:" + content.remaining() + "\n\n");
     output.write(head.replace("\n", "\r\n").getBytes(ISO_8859_1));
-    output.write(content.array(), content.position(), content.remaining());
+    output.write(content.array(), content.arrayOffset() + content.position(), content.remaining());
     output.flush();
     var status = readLine();
     readHeadersAndBody();
