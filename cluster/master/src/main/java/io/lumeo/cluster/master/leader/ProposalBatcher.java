@@ -15,9 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Implements group commit: concurrently proposed commands share one log entry.
+/// Implements group commit: commands that are proposed while an entry is being committed share the
+/// next entry. An entry costs each master a flush and far more CPU time than a command, so
+/// overlapping entries would lower the throughput.
 final class ProposalBatcher {
-  private static final int MAX_IN_FLIGHT = 4;
   private static final int MAX_COMMANDS = 200;
 
   /// Leaves headroom for the entry's own overhead.
@@ -31,7 +32,7 @@ final class ProposalBatcher {
   private final LeaderTermContext term;
   private final Master.Settings settings;
   private final ArrayDeque<Proposal> queue = new ArrayDeque<>();
-  private int inFlight;
+  private boolean committing;
 
   ProposalBatcher(LeaderTermContext term, Master.Settings settings) {
     this.term = term;
@@ -63,11 +64,11 @@ final class ProposalBatcher {
   }
 
   private void send() {
-    while (inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
+    if (!committing && !queue.isEmpty()) {
       var batch = nextBatch();
       var command =
           new ClusterMetadataCommand.Batch(batch.stream().map(Proposal::command).toList());
-      inFlight++;
+      committing = true;
       term.onComplete(
           term.log().propose(MasterStateMachine.encodeEntry(term.leaderEpoch(), command)),
           outcome -> finish(batch, (ClusterMetadataCommandResult) outcome),
@@ -93,7 +94,7 @@ final class ProposalBatcher {
   }
 
   private void finish(List<Proposal> batch, ClusterMetadataCommandResult outcome) {
-    inFlight--;
+    committing = false;
     for (int i = 0; i < batch.size(); i++) {
       var result = batch.get(i).result();
       switch (outcome instanceof ClusterMetadataCommandResult.Batch(var each)
