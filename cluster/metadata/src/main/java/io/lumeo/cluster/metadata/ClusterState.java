@@ -25,7 +25,6 @@ import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ExtentMapEntry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLabel;
-import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.MasterRestoreReport;
@@ -55,7 +54,12 @@ public final class ClusterState {
   private ClusterMetadataTables tables;
 
   public ClusterState(ExtentGeometry geometry) {
-    tables = new ClusterMetadataTables(geometry);
+    this(geometry, MetadataLimits.STANDARD);
+  }
+
+  /// Creates a state with other limits than a master's, for tests and benchmarks.
+  public ClusterState(ExtentGeometry geometry, MetadataLimits limits) {
+    tables = new ClusterMetadataTables(geometry, limits);
   }
 
   /// Applies a command or refuses it.
@@ -77,7 +81,7 @@ public final class ClusterState {
   /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
   ///   `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
-    tables = MasterStateSnapshotCodec.read(tables.geometry, in);
+    tables = MasterStateSnapshotCodec.read(tables.geometry, tables.limits, in);
   }
 
   /// Checks the entire state and returns the violated invariants; empty unless there is a bug.
@@ -98,6 +102,10 @@ public final class ClusterState {
     return new FileMetadataView(tables);
   }
 
+  public MetadataMemoryEstimator memory() {
+    return new MetadataMemoryEstimator(tables);
+  }
+
   // Volumes and leases
 
   /// Finds a volume or snapshot by uuid, or else by name.
@@ -112,10 +120,9 @@ public final class ClusterState {
 
   /// A page of volumes and snapshots, without the hidden ones.
   public List<VolumeInfo> volumes(@Nullable String afterUuid, int limit) {
-    var rest = afterUuid == null ? tables.volumes : tables.volumes.tailMap(afterUuid, false);
-    return rest.values().stream()
-        .filter(row -> !FileSegment.isHidden(row.uuid()))
+    return tables.visibleVolumes.tailSet(Objects.requireNonNullElse(afterUuid, ""), false).stream()
         .limit(limit)
+        .map(tables.volumes::get)
         .map(mapper()::info)
         .toList();
   }
@@ -359,6 +366,15 @@ public final class ClusterState {
         .toList();
   }
 
+  /// Returns the [EnrolledPeer#digest] of [#enrolledPeers]. It is cached, because every node polls
+  /// it.
+  public long revocationDigest() {
+    if (tables.revocationDigest == null) {
+      tables.revocationDigest = EnrolledPeer.digest(enrolledPeers());
+    }
+    return tables.revocationDigest;
+  }
+
   public StripeMetadataView stripes() {
     return new StripeMetadataView(tables);
   }
@@ -371,6 +387,16 @@ public final class ClusterState {
 
   public List<DatanodeMetadata> nodes() {
     return tables.nodes.values().stream().map(DatanodeRow::view).toList();
+  }
+
+  /// Returns the ids of the datanodes that are down, without visiting the others.
+  public List<String> downNodes() {
+    return List.copyOf(tables.downNodes);
+  }
+
+  /// Returns the ids of the datanodes that are throttled, without visiting the others.
+  public List<String> throttledNodes() {
+    return List.copyOf(tables.throttledNodes);
   }
 
   /// Returns the status and space usage of each datanode.

@@ -119,25 +119,19 @@ public final class FileMetadataView {
   /// Returns the used fraction of the memory limit for file metadata. At 1 or above, new files are
   /// rejected.
   public double memoryRatio() {
-    return (double) files.memoryBytes / FileMetadataTables.MAX_MEMORY_BYTES;
+    return (double) files.memoryBytes / tables.limits.fileBytes();
   }
 
-  /// Computes the file statistics. Scans all segments.
+  /// Returns the file statistics.
   public ClusterFileStats totals() {
-    long liveBytes = 0;
-    long garbageBytes = 0;
-    for (var segment : files.segments.values()) {
-      liveBytes += segment.liveBytes;
-      garbageBytes += segment.garbageBytes(tables.geometry);
-    }
     return new ClusterFileStats(
         files.current.size(),
         files.fileBytes,
         files.versions.size() - files.current.size(),
         files.uploads.size() + files.pendingUploads.size(),
         files.segments.size(),
-        liveBytes,
-        garbageBytes,
+        files.liveBytes,
+        files.garbageBytes,
         files.sparse.values().stream().filter(row -> !tables.backups.isHeld(row)).count(),
         files.memoryBytes);
   }
@@ -161,7 +155,9 @@ public final class FileMetadataView {
                 new MultipartUploadRow.Key(page.afterPath(), page.afterId()),
                 new MultipartUploadRow.Key(page.prefix(), 0)),
             MultipartUploadRow.Key.ORDER);
-    return files.uploadsByPath.tailMap(after, false).values().stream()
+    // A stream of the values would first count all of them.
+    return files.uploadsByPath.tailMap(after, false).keySet().stream()
+        .map(files.uploadsByPath::get)
         .map(row -> row.upload)
         .takeWhile(upload -> upload.path().startsWith(page.prefix()))
         .limit(Math.clamp(page.limit(), 0, PAGE_ROWS))

@@ -16,15 +16,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.metadata.rules.ClusterMetadataCommandDispatcher;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataInvariantChecker;
-import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.VolumeLease;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.ByteArrayInputStream;
@@ -48,10 +47,9 @@ class ClusterStateTest {
 
   @Test
   void volumesAndSnapshotsCannotOutgrowTheMemoryOfTheMasters() {
-    var tables = new ClusterMetadataTables(TINY, new ClusterMetadataTables.MetadataLimits(5, 9));
-    var decisions = new ClusterMetadataCommandDispatcher(tables);
+    var limited = new ClusterState(TINY, new MetadataLimits(5, 9, 0));
     Function<ClusterVolumeChange, ClusterMetadataCommandResult> make =
-        change -> decisions.apply(cluster.command(change));
+        change -> limited.apply(cluster.command(change));
     assertInstanceOf(
         ClusterMetadataCommandResult.Applied.class,
         make.apply(create("a", 4 * EXTENT, options(1, false))));
@@ -73,7 +71,38 @@ class ClusterStateTest {
     assertInstanceOf(
         ClusterMetadataCommandResult.Applied.class,
         make.apply(create("b", EXTENT, options(1, false))));
-    assertEquals(List.of(), new ClusterMetadataInvariantChecker(tables).violations());
+    assertEquals(List.of(), limited.invariantViolations());
+  }
+
+  @Test
+  void volumePagesSkipTheSegmentsOfFiles() {
+    var segment = new ClusterFileChange.CreateSegment(DirectoryStorageRule.DEFAULT.redundancy());
+    cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, segment, Instant.EPOCH));
+    cluster.change(snapshot("v", "s"));
+
+    assertEquals(List.of(cluster.info("s")), cluster.state.volumes(null, 1));
+    assertEquals(List.of(cluster.info("v")), cluster.state.volumes("#s", 10));
+    assertEquals(List.of(), cluster.state.volumes("#v", 10));
+  }
+
+  @Test
+  void downNodesFollowLivenessAndRemoval() {
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", false));
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d2", false));
+    assertEquals(List.of("d1", "d2"), cluster.state.downNodes());
+
+    cluster.apply(new ClusterMetadataCommand.SetLiveness("d1", true));
+    cluster.apply(new ClusterMetadataCommand.RemoveNode("d2"));
+    assertEquals(List.of(), cluster.state.downNodes());
+  }
+
+  @Test
+  void cachedRevocationDigestFollowsRevocations() {
+    assertEquals(EnrolledPeer.digest(List.of()), cluster.state.revocationDigest());
+    cluster.apply(new ClusterMetadataCommand.RevokePeer(PeerIdentity.FIRST_ADMIN));
+    assertEquals(
+        EnrolledPeer.digest(List.of(new EnrolledPeer(PeerIdentity.FIRST_ADMIN, 1))),
+        cluster.state.revocationDigest());
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentMetadata;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataLimits;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
@@ -54,8 +55,16 @@ public final class MasterStateSnapshotCodec {
   /// @throws IOException if the stream cannot be read
   public static ClusterMetadataTables read(ExtentGeometry geometry, InputStream stream)
       throws IOException {
+    return read(geometry, MetadataLimits.STANDARD, stream);
+  }
+
+  /// Like [#read(ExtentGeometry, InputStream)], with other limits for later commands.
+  ///
+  /// @throws IOException if the snapshot cannot be read
+  public static ClusterMetadataTables read(
+      ExtentGeometry geometry, MetadataLimits limits, InputStream stream) throws IOException {
     try {
-      return new TableReader(new ClusterMetadataTables(geometry), stream).run();
+      return new TableReader(new ClusterMetadataTables(geometry, limits), stream).run();
     } catch (IllegalArgumentException e) {
       throw RaftSnapshotFrameCodec.damaged(String.valueOf(e.getMessage()));
     }

@@ -31,6 +31,7 @@ public final class FileChangeHandler {
 
   private final FileMetadataTables files;
   private final FileSegmentChangeHandler segments;
+  private final long limitBytes;
   private final Instant at;
 
   /// The id of the object that the change creates.
@@ -39,6 +40,7 @@ public final class FileChangeHandler {
   private FileChangeHandler(ClusterMetadataTables tables, Instant at) {
     this.files = tables.files;
     this.segments = new FileSegmentChangeHandler(tables, at);
+    this.limitBytes = tables.limits.fileBytes();
     this.at = at;
     this.id = tables.nextCommandIndex();
   }
@@ -401,7 +403,7 @@ public final class FileChangeHandler {
   }
 
   private void requireMemory() throws ClusterException {
-    if (files.memoryBytes >= FileMetadataTables.MAX_MEMORY_BYTES) {
+    if (files.memoryBytes >= limitBytes) {
       throw new ClusterException(
           Code.NO_SPACE,
           "the masters have reached their memory limit with %d file versions"

@@ -19,11 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// The tables of file metadata, with mutators that keep counters and indexes consistent. Not
 /// thread-safe.
 public final class FileMetadataTables {
-  /// The limit on the estimated heap usage of file metadata. Two copies must fit in 2 GiB while a
-  /// master loads the leader's snapshot. Like all state machine limits, it must be equal on all
-  /// masters.
-  public static final long MAX_MEMORY_BYTES = 768L << 20;
-
   final ExtentGeometry geometry;
 
   /// The latest version of each file that is not deleted.
@@ -50,6 +45,8 @@ public final class FileMetadataTables {
   public final LinkedHashMap<Long, Long> recentChanges = new LinkedHashMap<>();
 
   public long fileBytes;
+  public long liveBytes;
+  public long garbageBytes;
   public long memoryBytes;
 
   public FileMetadataTables(ExtentGeometry geometry) {
@@ -228,6 +225,9 @@ public final class FileMetadataTables {
   /// Adds a segment, or reindexes it after a change.
   public void index(FileSegmentRow segment) {
     segments.put(segment.id, segment);
+    garbageBytes -= segment.indexedGarbageBytes;
+    segment.indexedGarbageBytes = segment.garbageBytes(geometry);
+    garbageBytes += segment.indexedGarbageBytes;
     if (segment.sealedAt == null) {
       unsealed.put(segment.id, segment);
       return;
@@ -242,6 +242,7 @@ public final class FileMetadataTables {
 
   void remove(FileSegmentRow segment) {
     segments.remove(segment.id);
+    garbageBytes -= segment.indexedGarbageBytes;
     unsealed.remove(segment.id);
     sparse.remove(segment.id);
   }
@@ -251,6 +252,7 @@ public final class FileMetadataTables {
     segment.spans.add(segment.indexAt(span.offset), span);
     segment.endBytes = Math.max(segment.endBytes, span.end());
     segment.liveBytes += span.lengthBytes;
+    liveBytes += span.lengthBytes;
     memoryBytes += span.memoryBytes();
     index(segment);
   }
@@ -259,6 +261,7 @@ public final class FileMetadataTables {
     var segment = span.segment;
     segment.spans.remove(segment.indexAt(span.offset));
     segment.liveBytes -= span.lengthBytes;
+    liveBytes -= span.lengthBytes;
     memoryBytes -= span.memoryBytes();
     index(segment);
   }

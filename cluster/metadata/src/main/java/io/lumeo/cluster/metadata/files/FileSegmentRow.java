@@ -22,6 +22,9 @@ public final class FileSegmentRow {
 
   public int liveBytes;
 
+  /// This segment's part of [FileMetadataTables#garbageBytes].
+  long indexedGarbageBytes;
+
   /// The time of creation or of the last added span.
   public Instant writtenAt;
 

@@ -46,7 +46,9 @@ public final class MembershipCommandHandler {
       return;
     }
     node.space.updateStatus(status);
-    clearDuplicateAddresses(node);
+    if (known == null || !status.address().equals(last.address())) {
+      clearDuplicateAddresses(node);
+    }
     for (var extent : tables.rows(node.unreported)) {
       if (extent.version <= command.seenCommandIndex()) {
         tables.update(extent, () -> extent.setFlags(node, PackedReplicaState.UNREPORTED, false));
@@ -54,6 +56,7 @@ public final class MembershipCommandHandler {
     }
     var tier = node.space.tier();
     node.throttled = tier != null && tier.shouldThrottle(node.throttled);
+    tables.index(node);
   }
 
   /// Marks a datanode as up or down.
@@ -95,8 +98,7 @@ public final class MembershipCommandHandler {
       }
     }
     new OrphanExtentHandler(tables).removeDatanode(node);
-    tables.nodes.remove(node.id());
-    tables.accounting.setNode(node.index, null);
+    tables.remove(node);
   }
 
   /// A retry does not reset a redeemed token.
@@ -142,6 +144,7 @@ public final class MembershipCommandHandler {
     boolean canCreateTokens =
         peer.role() == PeerIdentity.Role.ADMIN || peer.role() == PeerIdentity.Role.MASTER;
     tables.enrolled.merge(peer, 1, Integer::sum);
+    tables.revocationDigest = null;
     tables.tokens.replaceAll((_, token) -> {
       boolean mayHoldIt =
           token.redeemedBy() == null

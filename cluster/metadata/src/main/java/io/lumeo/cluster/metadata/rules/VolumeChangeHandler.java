@@ -34,9 +34,6 @@ public final class VolumeChangeHandler {
   private static final int MAX_REPLICAS = 3;
   private static final int MAX_NAME_LENGTH = 255;
 
-  /// Limits the extents that one command creates: 64 TiB with standard extents.
-  private static final int MAX_SLOTS = 1 << 18;
-
   private final ClusterMetadataTables tables;
   private final VolumeTransaction transaction;
   private final Instant at;
@@ -371,7 +368,7 @@ public final class VolumeChangeHandler {
   }
 
   private long validateSize(String name, long sizeBytes) throws ClusterException {
-    long maxBytes = MAX_SLOTS * tables.geometry.extentBytes();
+    long maxBytes = ClusterVolumeRow.MAX_SLOTS * tables.geometry.extentBytes();
     if (sizeBytes < 1 || sizeBytes > maxBytes) {
       throw invalid(
           "invalid size for volume %s: %d bytes; must be between 1 and %d bytes"

@@ -3,6 +3,7 @@ package io.lumeo.cluster.metadata.tables;
 import io.lumeo.cluster.metadata.ClusterMetadataCommand;
 import io.lumeo.cluster.metadata.ExtentProvisioningType;
 import io.lumeo.cluster.metadata.LeaseHolder;
+import io.lumeo.cluster.metadata.MetadataLimits;
 import io.lumeo.cluster.metadata.SpaceAccountingProfile;
 import io.lumeo.cluster.metadata.files.FileMetadataTables;
 import io.lumeo.cluster.metadata.restore.BackupRestoreState;
@@ -11,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.problem.RemedyAction;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +23,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// All tables of the masters' state, with extent mutators that keep [ExtentAccounting] consistent.
@@ -33,14 +37,6 @@ public final class ClusterMetadataTables {
   public record JoinTokenRow(
       PeerIdentity.Role role, Instant expires, @Nullable String redeemedBy) {}
 
-  /// Limits on the size of volume metadata. Thin volumes use no disk space, and a command that
-  /// exhausted the heap would crash all masters, again on every restart. The limits must be equal
-  /// on all masters.
-  public record MetadataLimits(long extents, long slots) {
-    /// Two copies must fit in a 2 GiB heap while a master loads the leader's snapshot.
-    static final MetadataLimits STANDARD = new MetadataLimits(3_000_000, 30_000_000);
-  }
-
   public final ExtentGeometry geometry;
   public final MetadataLimits limits;
   public final ExtentAccounting accounting;
@@ -50,6 +46,12 @@ public final class ClusterMetadataTables {
   public final TreeMap<String, LeaseHolder> leases = new TreeMap<>();
   public final TreeMap<String, DatanodeRow> nodes = new TreeMap<>();
   public final TreeMap<String, JoinTokenRow> tokens = new TreeMap<>();
+
+  /// The uuids of the volumes and snapshots that are not hidden.
+  public final TreeSet<String> visibleVolumes = new TreeSet<>();
+
+  public final TreeSet<String> downNodes = new TreeSet<>();
+  public final TreeSet<String> throttledNodes = new TreeSet<>();
 
   /// The revocation count of each peer.
   public final TreeMap<PeerIdentity, Integer> enrolled =
@@ -64,6 +66,10 @@ public final class ClusterMetadataTables {
   public long commandIndex;
   public long lastPid;
   public long volumeChangeCount;
+
+  /// The estimated heap usage of all volumes and snapshots, without their extent tables.
+  public long volumeMemoryBytes;
+
   public BackupRestoreState backups = new BackupRestoreState();
   public SpaceAccountingProfile profile = SpaceAccountingProfile.STRICT;
   public ClusterMetadataCommand.SetRepair repair = new ClusterMetadataCommand.SetRepair(false, 0);
@@ -73,11 +79,10 @@ public final class ClusterMetadataTables {
 
   public boolean scanUnfinished;
 
-  private final Map<String, ClusterVolumeRow> byName = new HashMap<>();
+  /// The cached digest of the revocations in [#enrolled]; null after they change.
+  public @Nullable Long revocationDigest;
 
-  public ClusterMetadataTables(ExtentGeometry geometry) {
-    this(geometry, MetadataLimits.STANDARD);
-  }
+  private final Map<String, ClusterVolumeRow> byName = new HashMap<>();
 
   public ClusterMetadataTables(ExtentGeometry geometry, MetadataLimits limits) {
     if (geometry.extentBlocks() > PackedReplicaState.MAX_BLOCKS) {
@@ -116,13 +121,17 @@ public final class ClusterMetadataTables {
   public void add(ClusterVolumeRow row) {
     volumes.put(row.uuid(), row);
     byName.put(row.volume.name(), row);
+    setMember(visibleVolumes, row.uuid(), !FileSegment.isHidden(row.uuid()));
     row.lineage.members.put(row.uuid(), row);
+    volumeMemoryBytes += ClusterVolumeRow.memoryBytes(row.volume.name(), row.volume.tags());
   }
 
   public void remove(ClusterVolumeRow row) {
     volumes.remove(row.uuid());
     byName.remove(row.volume.name());
+    visibleVolumes.remove(row.uuid());
     row.lineage.members.remove(row.uuid());
+    volumeMemoryBytes -= ClusterVolumeRow.memoryBytes(row.volume.name(), row.volume.tags());
   }
 
   // Datanodes
@@ -144,6 +153,20 @@ public final class ClusterMetadataTables {
   public void add(DatanodeRow node) {
     nodes.put(node.id(), node);
     accounting.setNode(node.index, node);
+    index(node);
+  }
+
+  public void remove(DatanodeRow node) {
+    nodes.remove(node.id());
+    accounting.setNode(node.index, null);
+    downNodes.remove(node.id());
+    throttledNodes.remove(node.id());
+  }
+
+  /// Reindexes a datanode after a change of its liveness or throttling.
+  public void index(DatanodeRow node) {
+    setMember(downNodes, node.id(), !node.up);
+    setMember(throttledNodes, node.id(), node.throttled);
   }
 
   /// Modifies a datanode and recomputes the health of its extents.
@@ -152,6 +175,7 @@ public final class ClusterMetadataTables {
     affected.forEach(extent -> accounting.accountHealth(extent, -1));
     change.run();
     affected.forEach(extent -> accounting.accountHealth(extent, 1));
+    index(node);
   }
 
   // Extents
@@ -260,5 +284,13 @@ public final class ClusterMetadataTables {
     accounting.account(extent, -1);
     extent.unlink();
     extents.remove(extent);
+  }
+
+  private static void setMember(Set<String> set, String id, boolean member) {
+    if (member) {
+      set.add(id);
+    } else {
+      set.remove(id);
+    }
   }
 }

@@ -2,11 +2,15 @@ package io.lumeo.cluster.metadata.tables;
 
 import io.lumeo.cluster.metadata.VolumeMetadata;
 import java.util.BitSet;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// The mutable state of a [VolumeMetadata]: its extent table, and its sizes as of the last scan.
 public final class ClusterVolumeRow {
   public static final long NOT_COMPUTED = -1;
+
+  /// Limits the extents that one command creates: 64 TiB with standard extents.
+  public static final int MAX_SLOTS = 1 << 18;
 
   public final VolumeLineage lineage;
 
@@ -36,6 +40,11 @@ public final class ClusterVolumeRow {
   public ClusterVolumeRow(VolumeMetadata volume, VolumeLineage lineage) {
     this.volume = volume;
     this.lineage = lineage;
+  }
+
+  /// Returns the estimated heap usage of a volume or snapshot, without its extent table.
+  public static long memoryBytes(String name, Set<String> tags) {
+    return 1000 + name.length() + tags.stream().mapToLong(tag -> 90 + tag.length()).sum();
   }
 
   public String uuid() {
