@@ -27,7 +27,6 @@ import io.lumeo.cluster.master.repair.VolumeSalvageService;
 import io.lumeo.cluster.master.restore.BackupRequestHandler;
 import io.lumeo.cluster.master.restore.MasterMetadataRollbackDetector;
 import io.lumeo.cluster.master.restore.OrphanExtentTracker;
-import io.lumeo.cluster.metadata.DatanodeMetadata;
 import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -43,7 +42,6 @@ import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The serving leader for one [LeaderTermContext]. It creates the leader's components and routes
@@ -186,19 +184,12 @@ final class ClusterActiveLeader {
             new MasterRequest.RenewLeasesReply(
                 renewed,
                 masters(),
-                datanodes(node -> !node.up()),
-                datanodes(DatanodeMetadata::throttled),
-                detector.datanodeStats().stream()
-                    .filter(DatanodeStats::asyncWal)
-                    .map(DatanodeStats::node)
-                    .toList()));
+                term.state().downNodes(),
+                term.state().throttledNodes(),
+                detector.asyncWalNodes()));
   }
 
   private List<String> masters() {
     return term.log().status().members().stream().map(ReplicatedLog.RaftMember::address).toList();
-  }
-
-  private List<String> datanodes(Predicate<DatanodeMetadata> filter) {
-    return term.state().nodes().stream().filter(filter).map(DatanodeMetadata::id).toList();
   }
 }

@@ -17,6 +17,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,7 @@ public final class FailureDetector {
   private final LeaderTermContext term;
   private final ClusterTimeouts timings;
   private final Map<String, LivenessState> livenessByNode = new HashMap<>();
+  private final Set<String> asyncWalNodes = new TreeSet<>();
   private final MovingAverage failureRatio = new MovingAverage();
 
   public FailureDetector(LeaderTermContext term) {
@@ -62,6 +65,11 @@ public final class FailureDetector {
     }
     liveness.incarnation = status.incarnation();
     liveness.stats = stats != null && stats.node().equals(node) ? stats : null;
+    if (liveness.stats != null && liveness.stats.asyncWal()) {
+      asyncWalNodes.add(node);
+    } else {
+      asyncWalNodes.remove(node);
+    }
     liveness.heartbeatNanos = term.nanos();
     recordContact(liveness);
     if (down) {
@@ -88,13 +96,23 @@ public final class FailureDetector {
   public List<DatanodeStats> datanodeStats() {
     return livenessByNode.values().stream()
         .flatMap(liveness -> Stream.ofNullable(liveness.stats))
-        .filter(stats -> isUp(stats.node()) && !isSuspected(stats.node()))
+        .filter(stats -> isSendingHeartbeats(stats.node()))
         .sorted(Comparator.comparing(DatanodeStats::node))
         .toList();
   }
 
+  /// Returns the datanodes in [#datanodeStats] that use `wal_sync_mode: async`, without visiting
+  /// the others.
+  public List<String> asyncWalNodes() {
+    return asyncWalNodes.stream().filter(this::isSendingHeartbeats).toList();
+  }
+
   public double failureRatio() {
     return failureRatio.value();
+  }
+
+  private boolean isSendingHeartbeats(String node) {
+    return isUp(node) && !isSuspected(node);
   }
 
   private void check() {

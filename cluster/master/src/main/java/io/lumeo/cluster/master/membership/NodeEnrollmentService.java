@@ -34,9 +34,10 @@ public record NodeEnrollmentService(LeaderTermContext term) {
   }
 
   public ClusterAdminRequest.EnrolledPeerList list(long knownRevocations) {
-    var all = term.state().enrolledPeers();
     return new ClusterAdminRequest.EnrolledPeerList(
-        EnrolledPeer.digest(all) == knownRevocations ? List.of() : all,
+        term.state().revocationDigest() == knownRevocations
+            ? List.of()
+            : term.state().enrolledPeers(),
         members().stream().map(ReplicatedLog.RaftMember::address).toList());
   }
 

@@ -48,6 +48,9 @@ public final class MasterMetadataRollbackDetector {
   private boolean confirmed;
   private boolean rollbackDetected;
 
+  /// Whether [#consistentNodes] is a quorum. Counting after each comparison would be quadratic.
+  private boolean consistentQuorum;
+
   /// @param confirmed whether this process already knows that its state is current
   /// @param onConfirmed runs when the datanodes have confirmed that
   public MasterMetadataRollbackDetector(
@@ -90,6 +93,7 @@ public final class MasterMetadataRollbackDetector {
   }
 
   private void compareAll() {
+    countConsistentNodes();
     for (var node : state.nodes()) {
       if (node.up() || consistentNodes.containsKey(node.id())) {
         term.runInBackground(compare(consistentNodes.getOrDefault(node.id(), node.status())));
@@ -102,7 +106,9 @@ public final class MasterMetadataRollbackDetector {
     return exchange(datanode, 0)
         .thenApply(done -> {
           boolean wasMarking = mayMark();
-          consistentNodes.put(datanode.node(), datanode);
+          if (consistentNodes.put(datanode.node(), datanode) == null) {
+            countConsistentNodes();
+          }
           if (wasMarking) {
             mark(datanode);
           } else if (mayMark()) {
@@ -115,9 +121,13 @@ public final class MasterMetadataRollbackDetector {
   /// Possibly stale masters write no markers, so that their newer directories can still be
   /// restored.
   private boolean mayMark() {
-    return !rollbackDetected
-        && markers.witness().isEmpty()
-        && (confirmed || isQuorum(consistentNodes.keySet()));
+    return !rollbackDetected && markers.witness().isEmpty() && (confirmed || consistentQuorum);
+  }
+
+  private void countConsistentNodes() {
+    if (!confirmed) {
+      consistentQuorum = isQuorum(consistentNodes.keySet());
+    }
   }
 
   private void mark(DatanodeStatus datanode) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.master.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.master.MasterFixture;
+import io.lumeo.cluster.protocol.status.DatanodeStats;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,21 @@ class FailureDetectorTest {
   void missedHeartbeatsAloneDoNotMarkDatanodeDown() {
     runWithoutHeartbeatsOf("a", 30);
     assertThat(detector.isUp("a")).isTrue();
+  }
+
+  @Test
+  void asyncWalIsReportedOnlyWhileHeartbeatsSaySo() {
+    List.of("a", "b")
+        .forEach(node -> detector.onHeartbeat(MasterFixture.status(node, 1), async(node)));
+    assertThat(detector.asyncWalNodes()).containsExactly("a", "b");
+    runWithoutHeartbeatsOf("a", 1);
+    assertThat(detector.asyncWalNodes()).containsExactly("a");
+    runWithoutHeartbeatsOf("a", 3);
+    assertThat(detector.asyncWalNodes()).isEmpty();
+  }
+
+  private static DatanodeStats async(String node) {
+    return new DatanodeStats(node, true, "", 0, 0, 0, 0);
   }
 
   private void runWithoutHeartbeatsOf(String silent, int seconds) {
