@@ -486,7 +486,11 @@ final class SimulatedCluster {
             replicated,
             machine,
             new Master.Settings(
-                "simulated", timings, () -> oldestMaster.get(), NextProtocolVersion::requiredBy));
+                "simulated",
+                timings,
+                () -> oldestMaster.get(),
+                NextProtocolVersion::requiredBy,
+                2L << 30));
 
     if (backup != null) {
       master.restoreFrom(backup);

@@ -53,16 +53,24 @@ public final class Master implements RpcHandler {
   /// @param minMasterVersion the lowest protocol version among the masters, which must be able to
   ///   read every log entry
   /// @param requiredVersion the first version whose masters can read a command
+  /// @param heapBytes the maximum heap size of this master
   public record Settings(
       String clusterUuid,
       ClusterTimeouts timings,
       Supplier<ProtocolVersion> minMasterVersion,
-      Function<ClusterMetadataCommand, ProtocolVersion> requiredVersion) {}
+      Function<ClusterMetadataCommand, ProtocolVersion> requiredVersion,
+      long heapBytes) {
+    /// Returns the limit on the metadata's estimated heap usage. The metadata must fit twice while
+    /// a master loads the leader's snapshot, and a quarter of the heap remains for everything else.
+    public long metadataLimitBytes() {
+      return heapBytes / 8 * 3;
+    }
+  }
 
   /// A snapshot of a master's metrics.
   ///
   /// @param metadataCount the number of volumes, snapshots, extents and file versions
-  /// @param fileMemoryRatio the used fraction of the memory limit for file metadata
+  /// @param fileMemoryRatio the used fraction of the memory limit that files would reach first
   /// @param requests the requests completed since startup
   /// @param apiLatencyMillis the moving average latency of successful requests
   /// @param heartbeatFailureRatio the moving average fraction of missed heartbeats from datanodes
@@ -217,7 +225,9 @@ public final class Master implements RpcHandler {
             (long) machine.state().volumeCount()
                 + machine.state().extentCount()
                 + machine.state().files().versionCount(),
-            machine.state().files().memoryRatio(),
+            Math.max(
+                machine.state().files().memoryRatio(),
+                (double) machine.state().memory().usedBytes() / settings.metadataLimitBytes()),
             requests,
             latencyMillis.value(),
             leader == null ? 0 : leader.heartbeatFailureRatio());

@@ -29,7 +29,11 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
   private long leaderEpoch;
 
   public MasterStateMachine(ExtentGeometry geometry) {
-    state = new ClusterState(geometry);
+    this(new ClusterState(geometry));
+  }
+
+  public MasterStateMachine(ClusterState state) {
+    this.state = state;
   }
 
   /// Returns the state, for queries only. It may lag behind the leader's.

@@ -33,6 +33,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// A fixture with the term of a single master, the volume `v`, and fake datanodes `a`, `b` and `c`.
 public final class MasterFixture {
+  /// Allows 3 MiB of metadata.
+  private static final long HEAP_BYTES = 8 << 20;
+
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
   private final SimulatedEventLoop loop = new SimulatedEventLoop(clock, random);
@@ -61,7 +64,8 @@ public final class MasterFixture {
             "cluster",
             ClusterTimeouts.STANDARD,
             () -> ProtocolVersion.CURRENT,
-            ClusterMetadataCommandCodec::requiredVersion);
+            ClusterMetadataCommandCodec::requiredVersion,
+            HEAP_BYTES);
     term =
         new LeaderTermContext(
             loop,

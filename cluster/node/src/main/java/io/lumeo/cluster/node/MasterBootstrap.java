@@ -76,7 +76,8 @@ final class MasterBootstrap implements NodeHealthReporter {
             credentials.clusterUuid(),
             configuration.timings(),
             versions::minMasterVersion,
-            ClusterMetadataCommandCodec::requiredVersion);
+            ClusterMetadataCommandCodec::requiredVersion,
+            Runtime.getRuntime().maxMemory());
     // On the loop, where entries are being applied already.
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
@@ -174,8 +175,7 @@ final class MasterBootstrap implements NodeHealthReporter {
         "metadata_count", "Total number of volumes, snapshots and extents.", stats.metadataCount());
     metrics.gauge(
         "file_metadata_ratio",
-        "Fraction of the file metadata memory limit in use; new files are rejected when it"
-            + " reaches 1.",
+        "Fraction of the metadata memory limit in use; new files are rejected when it reaches 1.",
         stats.fileMemoryRatio());
     metrics.counter("api_requests", "Requests handled.", stats.requests());
     metrics.gauge("api_latency_ms", "Recent mean request latency.", stats.apiLatencyMillis());

@@ -40,6 +40,7 @@ public final class LeaderTermContext {
   private final ClusterState state;
   private final ClusterTimeouts timings;
   private final long leaderEpoch;
+  private final MetadataMemoryLimiter memoryLimiter;
   private final ProposalBatcher proposalBatcher;
   private final LeadershipVerifier leadershipVerifier;
   private final Set<ConditionWaiter> waiters = new LinkedHashSet<>();
@@ -58,6 +59,7 @@ public final class LeaderTermContext {
     this.state = state;
     this.timings = settings.timings();
     this.leaderEpoch = leaderEpoch;
+    this.memoryLimiter = new MetadataMemoryLimiter(state, settings.metadataLimitBytes());
     this.proposalBatcher = new ProposalBatcher(this, settings);
     this.leadershipVerifier = new LeadershipVerifier(this);
   }
@@ -93,7 +95,7 @@ public final class LeaderTermContext {
   /// be applied.
   public CompletableFuture<ClusterMetadataCommandResult.Applied> propose(
       ClusterMetadataCommand command) {
-    return proposalBatcher.add(command);
+    return memoryLimiter.admit(command, proposalBatcher::add);
   }
 
   /// Like [#propose], but discards the result.
