@@ -9,6 +9,7 @@ import io.lumeo.benchmarks.hosts.DoctorBenchmark;
 import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
 import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
+import io.lumeo.benchmarks.scale.ScaleBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,6 +136,7 @@ public final class BenchmarkMain {
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
       case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
           new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
+      case "scale" -> ScaleBenchmark.run(root, scratch);
       case "erasure" -> ErasureCodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
@@ -150,7 +152,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server,"
+              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
                       + " cluster with its parts cluster-volumes (or alone: cluster-lumeo, -ceph, -hdfs, -plain),"
                       + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
