@@ -160,8 +160,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "a", severity: "warning"}
             exp_annotations:
-              summary: "Files take more than 80 % of the memory that the masters of a give them"
-              description: "At 100 % new files are refused. Delete files permanently, or shorten the retention of versions and trash."
+              summary: "Metadata takes more than 80 % of the memory that the masters of a give it"
+              description: "At 100 % new files are refused. Delete files or snapshots permanently, shorten the retention of versions and trash, or enlarge the heap."
   - name: "HighIOLatency"
     interval: 30s
     input_series:

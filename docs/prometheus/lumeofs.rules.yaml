@@ -81,8 +81,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Files take more than 80 % of the memory that the masters of {{ $labels.cluster }} give them"
-          description: "At 100 % new files are refused. Delete files permanently, or shorten the retention of versions and trash."
+          summary: "Metadata takes more than 80 % of the memory that the masters of {{ $labels.cluster }} give it"
+          description: "At 100 % new files are refused. Delete files or snapshots permanently, shorten the retention of versions and trash, or enlarge the heap."
       - alert: HighIOLatency
         expr: lumeofs_io_latency_ms > 20
         for: 5m
