@@ -100,11 +100,11 @@ final class HeartbeatBenchmark {
   }
 
   private BenchmarkResult measure(String load) throws IOException, InterruptedException {
-    Thread.sleep(WARM_UP);
+    master.runFor(WARM_UP);
     var cpuBefore = master.cpuTime();
     long startNanos = System.nanoTime();
     heartbeats.reset();
-    Thread.sleep(MEASUREMENT);
+    master.runFor(MEASUREMENT);
     double cpuSeconds = master.cpuTime().minus(cpuBefore).toNanos() / 1e9;
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     long count = heartbeats.sum();

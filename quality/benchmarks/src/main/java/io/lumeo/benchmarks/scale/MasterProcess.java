@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// The only master of a new cluster, in a JVM of its own with a master's options. It uses real TLS
@@ -72,7 +73,7 @@ final class MasterProcess implements AutoCloseable {
   }
 
   /// Stores a state as the master's Raft snapshot. Call before [#start].
-  void seed(ClusterState state) throws IOException, InterruptedException {
+  void seed(ClusterState state) throws IOException {
     var role = (NodeConfiguration.MasterConfig) node.role();
     var settings =
         new ConsensusProvider.Settings(
@@ -87,9 +88,11 @@ final class MasterProcess implements AutoCloseable {
     try (var loop = new SerialEventLoop("seed", MasterProcess::abort);
         var log = consensus.open(loop, credentials, settings, new MasterStateMachine(state))) {
       while (!CompletableFuture.supplyAsync(() -> log.leaderTerm() > 0, loop).join()) {
-        Thread.sleep(POLL);
+        LockSupport.parkNanos(POLL.toNanos());
       }
-      CompletableFuture.supplyAsync(log::compact, loop).join().join();
+      CompletableFuture.completedFuture(log)
+          .thenComposeAsync(ConsensusProvider.Log::compact, loop)
+          .join();
     } finally {
       // Ratis installs a handler that would end the benchmark without a message.
       Thread.setDefaultUncaughtExceptionHandler(null);
@@ -109,8 +112,13 @@ final class MasterProcess implements AutoCloseable {
     command.addAll(List.of(MasterProcess.class.getName(), layout.directory().path().toString()));
     process = BenchmarkSubprocess.launch(layout.directory().path().resolve("master.log"), command);
     while (!isLeader()) {
-      process.runFor(POLL);
+      runFor(POLL);
     }
+  }
+
+  /// Waits, and fails if the master exits meanwhile.
+  void runFor(Duration time) throws IOException, InterruptedException {
+    Objects.requireNonNull(process).runFor(time);
   }
 
   /// Takes a Raft snapshot and returns its size in bytes.

@@ -55,7 +55,7 @@ record MetadataSizeBenchmark(Path root, Path scratch) {
 
   /// Returns the estimated heap usage of the state.
   private static long seed(MasterProcess master, UnaryOperator<SyntheticMetadata> fill)
-      throws IOException, InterruptedException {
+      throws IOException {
     var metadata = new SyntheticMetadata();
     for (int number = 1; number <= DATANODES; number++) {
       metadata.addDatanode(SyntheticMetadata.datanode(number, "127.0.0.1:" + number, 1));

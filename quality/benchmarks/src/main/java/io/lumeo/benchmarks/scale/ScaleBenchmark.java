@@ -19,15 +19,15 @@ public final class ScaleBenchmark {
   public static List<BenchmarkResult> run(Path root, Path scratch)
       throws IOException, InterruptedException {
     var results = new ArrayList<>(RequestCostBenchmark.run());
-    for (int datanodes : List.of(100, 1000)) {
-      results.addAll(HeartbeatBenchmark.run(new MasterProcess(root, scratch), datanodes));
-    }
     var sizes = new MetadataSizeBenchmark(root, scratch);
     results.addAll(sizes.empty());
     results.addAll(sizes.snapshots(100_000));
     for (int count : List.of(1_000_000, 10_000_000)) {
       results.addAll(sizes.files(count));
       results.addAll(sizes.extents(count));
+    }
+    for (int datanodes : List.of(100, 1000)) {
+      results.addAll(HeartbeatBenchmark.run(new MasterProcess(root, scratch), datanodes));
     }
     return results;
   }

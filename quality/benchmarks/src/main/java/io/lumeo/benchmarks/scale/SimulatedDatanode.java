@@ -20,6 +20,7 @@ import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.status.DatanodeStats;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +59,11 @@ final class SimulatedDatanode implements RpcHandler, AutoCloseable {
     network = new TlsRpcTransport(loop, credentials);
     server =
         TlsRpcServer.listen(
-            new InetSocketAddress("127.0.0.1", 0), loop, credentials, this, _ -> {});
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            loop,
+            credentials,
+            this,
+            _ -> {});
   }
 
   DatanodeStatus status() {
