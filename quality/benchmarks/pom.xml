@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.lumeo</groupId>
     <artifactId>lumeo</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0-SNAPSHOT</version>
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>benchmarks</artifactId>
@@ -46,6 +46,10 @@
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>lvm</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>s3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -320,6 +320,7 @@ class LayersTest {
                       "persistentdata",
                       "block",
                       "lvm",
+                      "s3",
                       "commands",
                       "storage",
                       "testing"))));

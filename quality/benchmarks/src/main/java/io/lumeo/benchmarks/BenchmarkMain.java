@@ -9,6 +9,9 @@ import io.lumeo.benchmarks.hosts.DoctorBenchmark;
 import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
 import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
+import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.report.BenchmarkReport;
+import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.scale.ScaleBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +49,8 @@ public final class BenchmarkMain {
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
           new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
+          new Chapter("Cluster operations and failures", List.of("cluster-operations")),
+          new Chapter("S3, compared with MinIO and SeaweedFS", List.of("cluster-s3")),
           new Chapter("Files, compared with HDFS and MooseFS", List.of("cluster-files")),
           new Chapter("Listing files, compared with HDFS and MooseFS", List.of("cluster-listing")),
           new Chapter("Erasure coding", List.of("erasure")),
@@ -77,7 +82,13 @@ public final class BenchmarkMain {
             switch (name) {
               case "hosts" -> HOSTS.parts().stream();
               case "cluster" ->
-                  Stream.of("cluster-volumes", "cluster-files", "cluster-listing", "erasure");
+                  Stream.of(
+                      "cluster-volumes",
+                      "cluster-operations",
+                      "cluster-s3",
+                      "cluster-files",
+                      "cluster-listing",
+                      "erasure");
               case "peers" -> Stream.of("peers", "flushes");
               default -> Stream.of(name);
             })
@@ -91,7 +102,7 @@ public final class BenchmarkMain {
     for (var chapter : CHAPTERS) {
       sections.add(new BenchmarkReport.Section(chapter.title(), parts(chapter.parts())));
     }
-    Files.writeString(page, report.text(sections));
+    BenchmarkReport.write(page, report.text(sections));
   }
 
   private void some(List<String> names) throws IOException, InterruptedException, RunnerException {
@@ -100,20 +111,24 @@ public final class BenchmarkMain {
       var figures = part(name);
       figures.forEach(figure -> BenchmarkProgressLog.print(figure.row()));
       measured.put(name, figures);
-      renew(measured); // write immediately, because a later part may fail
+      if (ClusterSelection.isPublishable()) {
+        renew(measured); // write immediately, because a later part may fail
+      }
     }
   }
 
   private void renew(Map<String, List<BenchmarkResult>> measured)
       throws IOException, InterruptedException {
     var report = new BenchmarkReport(LocalDate.now(ZoneOffset.UTC), MachineDescription.lines());
+    var text = Files.readString(page);
     for (var chapter : CHAPTERS) {
       if (measured.keySet().containsAll(chapter.parts())) {
         var figures = chapter.parts().stream().map(measured::get).flatMap(List::stream).toList();
         var section = new BenchmarkReport.Section(chapter.title(), figures);
-        Files.writeString(page, report.renewed(Files.readString(page), section));
+        text = report.renewed(text, section);
       }
     }
+    BenchmarkReport.write(page, text);
   }
 
   private List<BenchmarkResult> parts(List<String> names)
@@ -128,14 +143,15 @@ public final class BenchmarkMain {
   private List<BenchmarkResult> part(String name)
       throws IOException, InterruptedException, RunnerException {
     return switch (name) {
+      case "page" -> List.of(); // measures nothing, so that only the page is rendered again
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "store" -> StoreBenchmark.run(scratch);
-      case "cluster-volumes" -> new ClusterBenchmark(root, scratch).run();
+      case "cluster-volumes" -> new ClusterBenchmark(root, scratch).throughput();
+      case "cluster-operations" -> new ClusterBenchmark(root, scratch).operations();
+      case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
-      case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
-          new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
       case "scale" -> ScaleBenchmark.run(root, scratch);
       case "erasure" -> ErasureCodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
@@ -153,7 +169,7 @@ public final class BenchmarkMain {
       default ->
           throw new IllegalArgumentException(
               ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
-                      + " cluster with its parts cluster-volumes (or alone: cluster-lumeo, -ceph, -hdfs, -plain),"
+                      + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));

@@ -1,5 +1,8 @@
 package io.lumeo.benchmarks;
 
+import java.util.List;
+import java.util.function.DoubleFunction;
+
 /// One row of the report.
 ///
 /// @param what the measurement's name
@@ -35,12 +38,26 @@ public record BenchmarkResult(
     }
   }
 
+  /// Compares two series that were measured alternately.
+  ///
+  /// @param text formats a value with its unit
+  public static BenchmarkResult ratio(
+      String what,
+      List<Double> ours,
+      List<Double> theirs,
+      DoubleFunction<String> text,
+      Target target) {
+    var measured =
+        text.apply(Medians.median(ours)) + " beside " + text.apply(Medians.median(theirs));
+    return new BenchmarkResult(what, measured, Medians.ofRatios(ours, theirs), "×", target);
+  }
+
   boolean reached() {
     return target.isReachedBy(value);
   }
 
   /// A row of the report's table.
-  String row() {
+  public String row() {
     return "| %s | %s | %s | %s | %s |"
         .formatted(what, measured, quantity(), target.description(unit), verdict());
   }

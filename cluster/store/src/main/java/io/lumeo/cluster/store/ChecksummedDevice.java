@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.locks.StampedLock;
 import java.util.zip.CRC32C;
 
@@ -46,7 +45,6 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   private final StampedLock[] stripes = new StampedLock[256];
 
   private final BitSet allocatedSteps = new BitSet();
-  private final ArrayBlockingQueue<MemorySegment> idleBuffers = new ArrayBlockingQueue<>(8);
 
   ChecksummedDevice(ExtentStoreJournal journal, int blockBytes) throws StorageException.Damaged {
     super(journal, ExtentStoreFileType.DATA);
@@ -81,10 +79,37 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
     }
   }
 
+  @Override
+  public boolean tryRead(long offset, MemorySegment target) throws IOException {
+    var stripe = stripe(offset);
+    long stamp = isAligned(offset, target) ? stripe.tryReadLock() : 0;
+    if (stamp == 0) {
+      return false;
+    }
+    try {
+      var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
+      boolean cached =
+          journal.tryRead(ExtentStoreFileType.DATA, offset, target)
+              && journal.tryRead(
+                  ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+      if (cached) {
+        verify(offset, target, stored);
+      }
+      return cached;
+    } finally {
+      stripe.unlockRead(stamp);
+    }
+  }
+
   private void readPages(long offset, MemorySegment target) throws IOException {
     var stored = ExtentStoreEncoding.onHeap(target.byteSize() / DATA_BYTES_PER_CHECKSUM_BYTE);
     journal.read(ExtentStoreFileType.DATA, offset, target);
     journal.read(ExtentStoreFileType.CHECKSUMS, offset / DATA_BYTES_PER_CHECKSUM_BYTE, stored);
+    verify(offset, target, stored);
+  }
+
+  private void verify(long offset, MemorySegment target, MemorySegment stored)
+      throws ChecksumMismatchException {
     long mismatch = stored.mismatch(checksums(target));
     if (mismatch >= 0) {
       target.fill((byte) 0);
@@ -154,17 +179,10 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
 
   /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
-    var idle = idleBuffers.poll();
-    var content = idle == null ? ExtentStoreEncoding.offHeap(blockBytes) : idle;
     var stored = ExtentStoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
-    try {
-      journal.read(ExtentStoreFileType.DATA, origin * blockBytes, content);
-      journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
-      journal.copyBlock(block, origin, content);
-      journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
-    } finally {
-      var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
-    }
+    journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
+    journal.copyBlock(block, origin);
+    journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
   }
 
   private synchronized void allocateChecksums(long block) throws IOException {
