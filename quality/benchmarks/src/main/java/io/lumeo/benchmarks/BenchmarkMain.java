@@ -12,6 +12,7 @@ import io.lumeo.benchmarks.hosts.SshBenchmark;
 import io.lumeo.benchmarks.measurement.ClusterSelection;
 import io.lumeo.benchmarks.report.BenchmarkReport;
 import io.lumeo.benchmarks.s3.S3Benchmark;
+import io.lumeo.benchmarks.scale.ScaleBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -151,6 +152,7 @@ public final class BenchmarkMain {
       case "cluster-s3" -> S3Benchmark.run(root, scratch);
       case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
+      case "scale" -> ScaleBenchmark.run(root, scratch);
       case "erasure" -> ErasureCodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
@@ -166,7 +168,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server,"
+              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
