@@ -3,27 +3,38 @@ package io.lumeo.cluster.store;
 import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Copies data blocks some time after the write that unshared them. Until then, the pages that a
 /// copy lacks are read from its origin. Thread-safe.
 ///
 /// The caller must complete a copy before its origin changes, and before its record leaves the log.
 final class DeferredBlockCopier {
+  /// From this backlog on, copies are completed in the background. A commit may have to wait for a
+  /// checkpoint, and so for the whole backlog.
+  static final long BACKGROUND_BYTES = 16L << 20;
+
+  /// From this backlog on, writers copy for themselves.
+  static final long MAX_PENDING_BYTES = 4 * BACKGROUND_BYTES;
+
   private final ExtentStoreFile data;
   private final int blockBytes;
-  private final long maxPendingBytes;
+  private final Executor background;
+  private final ExtentStoreHealth health;
+  private final AtomicBoolean draining = new AtomicBoolean();
   private final Map<Long, PendingCopy> pending = new ConcurrentHashMap<>();
 
-  /// @param maxPendingBytes beyond this backlog, copies are not deferred
-  DeferredBlockCopier(ExtentStoreFile data, int blockBytes, long maxPendingBytes) {
+  DeferredBlockCopier(
+      ExtentStoreFile data, int blockBytes, Executor background, ExtentStoreHealth health) {
     this.data = data;
     this.blockBytes = blockBytes;
-    this.maxPendingBytes = maxPendingBytes;
+    this.background = background;
+    this.health = health;
   }
 
   /// Allocates `block` in the file system, and gives it the content that `origin` has in the file.
@@ -31,8 +42,12 @@ final class DeferredBlockCopier {
     complete(origin); // so that a read never follows a chain of copies
     data.allocate(block * blockBytes, blockBytes);
     pending.put(block, new PendingCopy(block * blockBytes, origin * blockBytes));
-    if ((long) pending.size() * blockBytes > maxPendingBytes) {
+    long pendingBytes = (long) pending.size() * blockBytes;
+    if (pendingBytes > MAX_PENDING_BYTES) {
       complete(block);
+    }
+    if (pendingBytes >= BACKGROUND_BYTES && draining.compareAndSet(false, true)) {
+      background.execute(this::drain);
     }
   }
 
@@ -74,6 +89,15 @@ final class DeferredBlockCopier {
     }
   }
 
+  private void drain() {
+    try {
+      completeAll();
+    } catch (IOException | RuntimeException e) {
+      var _ = health.fail(e); // reported to the next caller
+    }
+    draining.set(false);
+  }
+
   /// A block with pages that only its origin holds.
   private final class PendingCopy {
     private final long blockOffset;
@@ -103,18 +127,10 @@ final class DeferredBlockCopier {
     synchronized void complete() throws IOException {
       for (long at = 0; at < blockBytes; at = endOfRun(at)) {
         if (isMissing(at)) {
-          copy(at, endOfRun(at) - at);
+          data.copy(originOffset + at, blockOffset + at, endOfRun(at) - at);
         }
       }
       missingPages.clear();
-    }
-
-    private void copy(long inBlock, long lengthBytes) throws IOException {
-      try (var arena = Arena.ofConfined()) {
-        var pages = arena.allocate(lengthBytes);
-        data.read(originOffset + inBlock, pages);
-        data.write(blockOffset + inBlock, pages);
-      }
     }
 
     /// Where the pages from `inBlock` on stop being all missing or all present.

@@ -22,9 +22,6 @@ final class ExtentStoreJournal {
   /// Freeing this much triggers a checkpoint, which returns the space to the file system.
   private static final long CHECKPOINT_FREED_BYTES = 16L << 20;
 
-  /// Writers copy for themselves if checkpoints fall this far behind.
-  private static final long MAX_DEFERRED_BYTES = 2 * CHECKPOINT_COPIED_BYTES;
-
   /// The batch that accepts writes and the batch being committed.
   private record ActiveBatches(JournalBatch open, JournalBatch sealed) {
     void overlay(ExtentStoreFileType part, long offset, MemorySegment target) {
@@ -64,7 +61,7 @@ final class ExtentStoreJournal {
         new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
     this.copier =
         new DeferredBlockCopier(
-            files.get(ExtentStoreFileType.DATA), blockBytes, MAX_DEFERRED_BYTES);
+            files.get(ExtentStoreFileType.DATA), blockBytes, background, health);
     this.checkpointer = new Checkpointer(files, label, recent, copier, background, health);
   }
 
@@ -130,7 +127,7 @@ final class ExtentStoreJournal {
   }
 
   /// As [#fillBlock], with the content of block `origin`. Unless an active batch changes the
-  /// origin, this only logs a copy record, and the next checkpoint copies.
+  /// origin, this only logs a copy record, and the copy is deferred.
   void copyBlock(long block, long origin) throws IOException {
     var now = batches;
     if (!now.open().changes(origin, blockBytes)

@@ -107,8 +107,6 @@ final class RedoRecordBuffer {
       return;
     }
     data.requireSize(from + lengthBytes);
-    var block = ExtentStoreEncoding.onHeap(lengthBytes);
-    data.read(from, block);
-    data.write(to, block);
+    data.copy(from, to, lengthBytes);
   }
 }

@@ -10,16 +10,23 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class DeferredBlockCopierTest {
   private static final int BLOCKS = 32;
+  private static final long MAX_PENDING = DeferredBlockCopier.MAX_PENDING_BYTES / BLOCK;
   private static final int BLOCK_PAGES = BLOCK / PAGE;
 
   private final CrashingDisk disk =
-      new CrashingDisk(ExtentStoreFileType.DATA.contentOffset + BLOCKS * BLOCK);
+      new CrashingDisk(ExtentStoreFileType.DATA.contentOffset + (MAX_PENDING + 2) * BLOCK);
   private final ExtentStoreFile data = new ExtentStoreFile(ExtentStoreFileType.DATA, "data", disk);
+
+  private final List<Runnable> background = new ArrayList<>();
+  private final DeferredBlockCopier copier =
+      new DeferredBlockCopier(data, BLOCK, background::add, new ExtentStoreHealth("data"));
 
   /// Only the newest block is written, because an origin must not change.
   @SeededTest(seeds = 4, nightly = 100)
@@ -27,7 +34,6 @@ class DeferredBlockCopierTest {
     var model = filled(BLOCKS * BLOCK, 0);
     model.asSlice(0, BLOCK).copyFrom(randomPages(BLOCK_PAGES, random));
     data.write(0, model);
-    var copier = new DeferredBlockCopier(data, BLOCK, 8 * BLOCK);
 
     for (long block = 1; block < BLOCKS; block++) {
       long origin = random.nextLong(block);
@@ -52,15 +58,18 @@ class DeferredBlockCopierTest {
   }
 
   @Test
-  void aCopyBeyondTheBacklogLimitIsNotDeferred() throws IOException {
+  void aBacklogIsCopiedInTheBackgroundAndBeyondItsLimitByTheWriter() throws IOException {
     data.write(0, filled(BLOCK, 1));
-    var copier = new DeferredBlockCopier(data, BLOCK, BLOCK);
 
-    copier.add(1, 0);
-    copier.add(2, 0);
+    for (long block = 1; block <= MAX_PENDING + 1; block++) {
+      copier.add(block, 0);
+    }
 
-    assertThat(inFile(BLOCK, BLOCK)).containsOnly(0);
-    assertThat(inFile(2 * BLOCK, BLOCK)).containsOnly(1);
+    assertThat(inFile(MAX_PENDING * BLOCK, BLOCK)).containsOnly(0);
+    assertThat(inFile((MAX_PENDING + 1) * BLOCK, BLOCK)).containsOnly(1);
+    assertThat(background).hasSize(1);
+    background.getFirst().run();
+    assertThat(inFile(MAX_PENDING * BLOCK, BLOCK)).containsOnly(1);
   }
 
   private byte[] inFile(long offset, int lengthBytes) throws IOException {

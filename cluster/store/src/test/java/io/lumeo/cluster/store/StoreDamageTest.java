@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
@@ -209,6 +210,35 @@ class StoreDamageTest {
 
     assertThatThrownBy(() -> store.tryRead(1, 0, page))
         .isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
+  void aBadSectorInTheOriginOfADeferredCopyDamagesOnlyItsPage() throws IOException {
+    var disks = SimulatedStoreFiles.formatted(8);
+    var store = withFlushedBlock(disks);
+    store.create(2, 1, HEADER);
+    store.write(2, 0, filled(4096, 2));
+    store.flush();
+    var killed = disks.copy();
+    long bad = ExtentStoreFileType.DATA.contentOffset + 4096;
+    DiskFault badSector =
+        (operation, offset, lengthBytes) -> {
+          if (operation == DiskFault.Operation.READ
+              && offset <= bad
+              && bad < offset + lengthBytes) {
+            throw new IOException("bad sector");
+          }
+        };
+    disks.disk(ExtentStoreFileType.DATA).inject(badSector);
+    killed.disk(ExtentStoreFileType.DATA).inject(badSector);
+
+    store.checkpoint();
+
+    for (var copied : List.of(store, killed.open())) {
+      assertThat(holds(copied, 2, 0, 4096, 2)).isTrue();
+      assertDamaged(copied, 2, 4096);
+      assertThat(holds(copied, 2, 8192, BLOCK - 8192, 1)).isTrue();
+    }
   }
 
   @Test
