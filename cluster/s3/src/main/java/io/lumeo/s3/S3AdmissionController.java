@@ -57,20 +57,27 @@ final class S3AdmissionController {
     this.nanos = nanos;
   }
 
-  /// Waits for a slot and returns the action that releases it.
+  /// An admitted request.
+  ///
+  /// @param queued whether it had to wait
+  /// @param release frees its slot
+  record Admission(boolean queued, Runnable release) {}
+
+  /// Waits for a slot.
   ///
   /// @param disconnect aborts the request; called on another thread
-  Runnable acquire(String keyId, SlowClientDetector slowClientDetector, Runnable disconnect)
+  Admission acquire(String keyId, SlowClientDetector slowClientDetector, Runnable disconnect)
       throws IOException {
     var ticket = new Ticket(keyId, slowClientDetector, disconnect);
     queue(ticket);
+    boolean queued = ticket.admitted.getCount() > 0;
     try {
       await(ticket);
     } catch (IOException e) {
       release(ticket);
       throw e;
     }
-    return () -> release(ticket);
+    return new Admission(queued, () -> release(ticket));
   }
 
   private synchronized void queue(Ticket ticket) {

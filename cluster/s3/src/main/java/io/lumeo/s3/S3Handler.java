@@ -107,8 +107,12 @@ final class S3Handler implements HttpServer.Handler {
     exchange.markAuthenticated("key " + signature.keyId());
     var slowClientDetector = new SlowClientDetector(System::nanoTime);
     exchange.setTransferListener(slowClientDetector);
-    exchange.onClose(
-        admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect));
+    var admitted = admission.acquire(signature.keyId(), slowClientDetector, exchange::disconnect);
+    exchange.onClose(admitted.release());
+    if (admitted.queued()) {
+      // A change must not be decided by a bucket's versioning state of many seconds ago.
+      files = prefetch(signature.keyId(), names[0], key);
+    }
     return new S3Router(files, clock)
         .dispatch(
             new S3RequestContext(

@@ -27,9 +27,12 @@ class S3AdmissionControllerTest {
   private final class Client {
     final SlowClientDetector slowClientDetector = new SlowClientDetector(() -> nanos);
     final Runnable leave;
+    final boolean queued;
 
     Client(String key) throws IOException {
-      leave = admission.acquire(key, slowClientDetector, this::disconnect);
+      var admitted = admission.acquire(key, slowClientDetector, this::disconnect);
+      leave = admitted.release();
+      queued = admitted.queued();
     }
 
     private void disconnect() {
@@ -48,6 +51,15 @@ class S3AdmissionControllerTest {
     assertRefused("third");
     greedy.getFirst().leave.run();
     new Client("third");
+  }
+
+  @Test
+  void aRequestKnowsWhetherItHadToWait() throws IOException {
+    var stalled = stall("a", "b", "b", "b");
+    pass(11);
+
+    assertThat(stalled).noneMatch(client -> client.queued);
+    assertThat(new Client("c").queued).isTrue();
   }
 
   @Test
@@ -116,7 +128,7 @@ class S3AdmissionControllerTest {
   }
 
   /// To a client that takes so long for each 16 KiB; 1 MiB a second is 15.6 ms.
-  private void download(SlowClientDetector slowClientDetector, int mebibytes, int millisASlice)
+  private void download(SlowClientDetector slowClientDetector, int mebibytes, int millisPer16Kib)
       throws IOException {
     var client =
         new OutputStream() {
@@ -127,7 +139,7 @@ class S3AdmissionControllerTest {
 
           @Override
           public void write(byte[] bytes, int from, int lengthBytes) {
-            nanos += Duration.ofMillis(millisASlice).toNanos();
+            nanos += Duration.ofMillis(millisPer16Kib).toNanos() * lengthBytes / (16 << 10);
           }
         };
     var connections = new HttpConnectionLimiter(HttpLimits.DEFAULT, Set.of());
