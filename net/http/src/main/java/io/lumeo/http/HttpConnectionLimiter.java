@@ -31,8 +31,9 @@ import java.util.function.Predicate;
 /// Helidon has no such feature, so this class hooks into the socket options that it applies to each
 /// accepted connection. Thread-safe.
 public final class HttpConnectionLimiter implements SocketOptions {
-  /// Supplies all other socket options.
-  private static final SocketOptions DEFAULTS = SocketOptions.create();
+  /// Supplies all other socket options. With Nagle's algorithm, the end of a response can wait 40
+  /// ms for a delayed acknowledgment.
+  private static final SocketOptions DEFAULTS = SocketOptions.builder().tcpNoDelay(true).build();
 
   /// One IPv6 host can use every address of its /64.
   private static final int NETWORK_BYTES = 8;

@@ -70,6 +70,11 @@ class HttpConnectionLimiterTest {
     assertThat(channel.isOpen()).isFalse();
   }
 
+  @Test
+  void responsesAreNotDelayedByNaglesAlgorithm() throws IOException {
+    assertThat(accept().socket().getTcpNoDelay()).isTrue();
+  }
+
   private HttpServerExchange exchange(SocketChannel channel) throws IOException {
     return new HttpServerExchange(
         limits,
