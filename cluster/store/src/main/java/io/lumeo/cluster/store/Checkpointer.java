@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Truncates the log: completes the deferred copies, flushes the files that the log was applied to,
-/// then advances the replay position. Called by one thread at a time.
+/// Truncates the log: flushes the files that it was applied to, then advances the replay position.
+/// Called by one thread at a time.
 final class Checkpointer {
   /// The end of a batch that is durable and applied.
   record CheckpointPosition(long batch, long position) {}
@@ -13,7 +13,6 @@ final class Checkpointer {
   private final ExtentStoreFileSet files;
   private final ExtentStoreFileLabel label;
   private final RecentBlockTracker recent;
-  private final DeferredBlockCopier copier;
   private final Executor background;
   private final ExtentStoreHealth health;
   private final ReentrantLock running = new ReentrantLock();
@@ -24,13 +23,11 @@ final class Checkpointer {
       ExtentStoreFileSet files,
       ExtentStoreFileLabel label,
       RecentBlockTracker recent,
-      DeferredBlockCopier copier,
       Executor background,
       ExtentStoreHealth health) {
     this.files = files;
     this.label = label;
     this.recent = recent;
-    this.copier = copier;
     this.background = background;
     this.health = health;
     this.requested = new CheckpointPosition(0, label.position());
@@ -65,7 +62,6 @@ final class Checkpointer {
       health.requireServing(); // after a failed flush, another might succeed without the lost pages
       var mark = requested;
       if (!mark.equals(done)) {
-        copier.completeAll();
         complete(files, label.withPosition(mark.position()));
         recent.expireUpTo(mark.batch());
         done = mark;

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.locks.StampedLock;
 import java.util.zip.CRC32C;
 
@@ -45,6 +46,7 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
   private final StampedLock[] stripes = new StampedLock[256];
 
   private final BitSet allocatedSteps = new BitSet();
+  private final ArrayBlockingQueue<MemorySegment> idleBuffers = new ArrayBlockingQueue<>(8);
 
   ChecksummedDevice(ExtentStoreJournal journal, int blockBytes) throws StorageException.Damaged {
     super(journal, ExtentStoreFileType.DATA);
@@ -179,10 +181,17 @@ final class ChecksummedDevice extends JournaledDevice implements BlockInitializi
 
   /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
+    var idle = idleBuffers.poll();
+    var content = idle == null ? ExtentStoreEncoding.offHeap(blockBytes) : idle;
     var stored = ExtentStoreEncoding.onHeap(blockBytes / DATA_BYTES_PER_CHECKSUM_BYTE);
-    journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
-    journal.copyBlock(block, origin);
-    journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
+    try {
+      journal.read(ExtentStoreFileType.DATA, origin * blockBytes, content);
+      journal.read(ExtentStoreFileType.CHECKSUMS, checksumOffset(origin), stored);
+      journal.copyBlock(block, origin, content);
+      journal.write(ExtentStoreFileType.CHECKSUMS, checksumOffset(block), stored);
+    } finally {
+      var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
+    }
   }
 
   private synchronized void allocateChecksums(long block) throws IOException {

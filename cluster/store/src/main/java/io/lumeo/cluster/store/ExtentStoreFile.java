@@ -1,22 +1,16 @@
 package io.lumeo.cluster.store;
 
-import static io.lumeo.cluster.store.ExtentStoreEncoding.PAGE;
-
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.WriteZeroesMode;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /// One file of a store: a label, then content. Offsets are bytes within the content. Thread-safe.
 ///
 /// @param name what messages call it
 record ExtentStoreFile(ExtentStoreFileType part, String name, BlockDevice device) {
-  private static final System.Logger LOG = System.getLogger(ExtentStoreFile.class.getName());
-
   ExtentStoreFileLabel readLabel() throws IOException {
     requireSize(0);
     var sector = ExtentStoreEncoding.onHeap(ExtentStoreEncoding.SECTOR);
@@ -51,44 +45,6 @@ record ExtentStoreFile(ExtentStoreFileType part, String name, BlockDevice device
 
   boolean tryRead(long offset, MemorySegment target) throws IOException {
     return device.tryRead(part.contentOffset + offset, target);
-  }
-
-  /// Copies whole pages. A page with a bad sector is copied as zeroes, so that its inherited
-  /// checksum reports it as damaged. Otherwise the copy's log record would keep the store from
-  /// opening.
-  ///
-  /// @throws IOException if no page is readable, which suggests that the disk has failed
-  void copy(long from, long to, long lengthBytes) throws IOException {
-    try (var arena = Arena.ofConfined()) {
-      var pages = arena.allocate(lengthBytes);
-      try {
-        read(from, pages);
-      } catch (IOException e) {
-        if (readPageByPage(from, pages) == 0) {
-          throw e;
-        }
-      }
-      write(to, pages);
-    }
-  }
-
-  /// Returns the number of readable pages, and zeroes the others.
-  private int readPageByPage(long offset, MemorySegment pages) {
-    int readable = 0;
-    for (long at = 0; at < pages.byteSize(); at += PAGE) {
-      var page = pages.asSlice(at, PAGE);
-      try {
-        read(offset + at, page);
-        readable++;
-      } catch (IOException e) {
-        page.fill((byte) 0);
-        LOG.log(
-            Level.WARNING,
-            "cannot copy the 4 KiB at offset %d of %s: %s"
-                .formatted(part.contentOffset + offset + at, name, e.getMessage()));
-      }
-    }
-    return readable;
   }
 
   void write(long offset, MemorySegment source) throws IOException {

@@ -37,7 +37,6 @@ final class ExtentStoreJournal {
   private final int blockBytes;
   private final WriteAheadLog log;
   private final RecentBlockTracker recent;
-  private final DeferredBlockCopier copier;
   private final Checkpointer checkpointer;
   private final BackgroundFlusher writeBehind;
   private final RedoRecordBuffer records = new RedoRecordBuffer();
@@ -59,32 +58,23 @@ final class ExtentStoreJournal {
     this.recent = new RecentBlockTracker(files.get(ExtentStoreFileType.DATA), blockBytes);
     this.writeBehind =
         new BackgroundFlusher(files.get(ExtentStoreFileType.DATA), background, health);
-    this.copier =
-        new DeferredBlockCopier(
-            files.get(ExtentStoreFileType.DATA), blockBytes, background, health);
-    this.checkpointer = new Checkpointer(files, label, recent, copier, background, health);
+    this.checkpointer = new Checkpointer(files, label, recent, background, health);
   }
 
   ExtentStoreFile file(ExtentStoreFileType part) {
     return files.get(part);
   }
 
-  /// A read of the data file must consist of whole pages of one block.
   void read(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
     var now = batches; // read first: older batches are already in the file
-    if (part == ExtentStoreFileType.DATA) {
-      copier.read(offset, target);
-    } else {
-      files.get(part).read(offset, target);
-    }
+    files.get(part).read(offset, target);
     now.overlay(part, offset, target);
   }
 
-  /// Like [#read], but returns false instead of waiting for the disk or for a deferred copy.
+  /// Like [#read], but returns false instead of waiting for the disk.
   boolean tryRead(ExtentStoreFileType part, long offset, MemorySegment target) throws IOException {
     var now = batches;
-    if ((part == ExtentStoreFileType.DATA && copier.isPending(offset / blockBytes))
-        || !files.get(part).tryRead(offset, target)) {
+    if (!files.get(part).tryRead(offset, target)) {
       return false;
     }
     now.overlay(part, offset, target);
@@ -101,7 +91,6 @@ final class ExtentStoreJournal {
   void writeData(long offset, MemorySegment pages) throws IOException {
     if (pages.byteSize() >= blockBytes / 4
         && batches.open().mayBypass(offset / blockBytes, offset, pages.byteSize())) {
-      copier.exclude(offset, pages.byteSize());
       file(ExtentStoreFileType.DATA).write(offset, pages);
       recordBypass(pages.byteSize());
     } else {
@@ -116,30 +105,15 @@ final class ExtentStoreJournal {
 
   /// Fills a free data block, bypassing the log if that is safe.
   void fillBlock(long block, MemorySegment content) throws IOException {
-    var open = batches.open();
-    if (recent.markAllocated(block, open.number)) {
-      file(ExtentStoreFileType.DATA).write(block * blockBytes, content);
-      open.markFilledInPlace(block);
+    if (fillInPlace(block, content)) {
       recordBypass(blockBytes);
-    } else {
-      fillThroughLog(block, content);
     }
   }
 
-  /// As [#fillBlock], with the content of block `origin`. Unless an active batch changes the
-  /// origin, this only logs a copy record, and the copy is deferred.
-  void copyBlock(long block, long origin) throws IOException {
-    var now = batches;
-    if (!now.open().changes(origin, blockBytes)
-        && !now.sealed().changes(origin, blockBytes)
-        && recent.markAllocated(block, now.open().number)) {
-      copier.add(block, origin);
-      now.open().markFilledInPlace(block);
-      now.open().addCopy(new JournalBatch.BlockCopy(block, origin));
-    } else {
-      var content = ExtentStoreEncoding.onHeap(blockBytes);
-      read(ExtentStoreFileType.DATA, origin * blockBytes, content);
-      fillBlock(block, content);
+  /// Like [#fillBlock] for the `content` of block `origin`. Logs only a copy record.
+  void copyBlock(long block, long origin, MemorySegment content) throws IOException {
+    if (fillInPlace(block, content)) {
+      batches.open().addCopy(new JournalBatch.BlockCopy(block, origin));
     }
   }
 
@@ -153,6 +127,17 @@ final class ExtentStoreJournal {
     } else {
       fillThroughLog(block, ExtentStoreEncoding.ZEROES.asSlice(0, blockBytes));
     }
+  }
+
+  /// False if it had to go through the log.
+  private boolean fillInPlace(long block, MemorySegment content) throws IOException {
+    if (recent.markAllocated(block, batches.open().number)) {
+      file(ExtentStoreFileType.DATA).write(block * blockBytes, content);
+      batches.open().markFilledInPlace(block);
+      return true;
+    }
+    fillThroughLog(block, content);
+    return false;
   }
 
   private void fillThroughLog(long block, MemorySegment content) throws IOException {
@@ -184,8 +169,6 @@ final class ExtentStoreJournal {
     var batch = batches.sealed();
     if (!batch.isEmpty()) {
       append(batch);
-      // No earlier: a checkpoint may omit a page from a copy only if the log holds that page.
-      batch.dataPageOffsets().forEach(offset -> copier.exclude(offset, ExtentStoreEncoding.PAGE));
       RedoRecordBuffer.writeBack(records.entry(), files);
       // Recording the log's end in another file detects a truncated log without an extra flush.
       file(ExtentStoreFileType.EXTENTS).writeLabel(label.withPosition(log.end()));
@@ -207,9 +190,6 @@ final class ExtentStoreJournal {
     }
     var copies = batch.copies();
     if (batch.hasBypassed() || copies.stream().anyMatch(copy -> changed.contains(copy.origin()))) {
-      for (var copy : copies) {
-        copier.complete(copy.block());
-      }
       writeBehind.flush();
       copies = List.of();
     }

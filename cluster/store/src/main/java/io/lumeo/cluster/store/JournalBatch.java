@@ -11,12 +11,11 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.LongStream;
 
 /// The changes between two flushes, buffered in memory until they become one log entry. Threads may
 /// read and write concurrently if they access different bytes.
 final class JournalBatch {
-  /// A new data block that is filled in place, from another block or with zeroes.
+  /// A new data block that was filled in place, from another block or with zeroes.
   record BlockCopy(long block, long origin) {}
 
   /// Reads what a page held before this batch.
@@ -113,21 +112,15 @@ final class JournalBatch {
 
   /// Whether a write of whole pages within one data block may bypass the log.
   boolean mayBypass(long block, long offset, long lengthBytes) {
-    return filledInPlace.contains(block) && !buffersData(offset, lengthBytes);
-  }
-
-  /// Whether this batch has filled a data block or written to it.
-  boolean changes(long block, int blockBytes) {
-    return filledInPlace.contains(block) || buffersData(block * blockBytes, blockBytes);
-  }
-
-  private boolean buffersData(long offset, long lengthBytes) {
+    if (!filledInPlace.contains(block)) {
+      return false;
+    }
     for (long at = offset; at < offset + lengthBytes; at += PAGE) {
       if (pages.containsKey(key(ExtentStoreFileType.DATA, at))) {
-        return true;
+        return false;
       }
     }
-    return false;
+    return true;
   }
 
   void addCopy(BlockCopy copy) {
@@ -161,14 +154,12 @@ final class JournalBatch {
   Set<Long> changedBlocks(int blockBytes) {
     var blocks = new HashSet<Long>();
     copies.forEach(copy -> blocks.add(copy.block()));
-    dataPageOffsets().forEach(offset -> blocks.add(offset / blockBytes));
+    for (var page : pages.values()) {
+      if (page.part == ExtentStoreFileType.DATA) {
+        blocks.add(page.offset / blockBytes);
+      }
+    }
     return blocks;
-  }
-
-  LongStream dataPageOffsets() {
-    return pages.values().stream()
-        .filter(page -> page.part == ExtentStoreFileType.DATA)
-        .mapToLong(page -> page.offset);
   }
 
   void addWritesTo(RedoRecordBuffer records) {

@@ -72,7 +72,7 @@ final class RedoRecordBuffer {
     return buffer.asSlice(size - lengthBytes, lengthBytes);
   }
 
-  /// Applies the writes of a newly logged entry. Its block copies are executed separately.
+  /// Applies the writes of a newly logged entry. Its block copies were already executed.
   static void writeBack(MemorySegment entry, ExtentStoreFileSet files) throws IOException {
     apply(entry, files, false);
   }
@@ -107,6 +107,8 @@ final class RedoRecordBuffer {
       return;
     }
     data.requireSize(from + lengthBytes);
-    data.copy(from, to, lengthBytes);
+    var block = ExtentStoreEncoding.onHeap(lengthBytes);
+    data.read(from, block);
+    data.write(to, block);
   }
 }

@@ -24,26 +24,6 @@ class JournaledExtentStoreIT {
   }
 
   @Test
-  void aDeferredCopyHasItsSpaceBeforeTheWriteIsAccepted() throws IOException {
-    try (var disk = SmallTmpfs.mount(dir, 64);
-        var store = open(4096)) {
-      store.create(1, 0, HEADER);
-      store.write(1, 0, filled(2 * BLOCK, 1));
-      store.create(2, 1, HEADER);
-      store.flush();
-      store.write(2, 0, filled(4096, 2));
-      disk.fill();
-
-      assertThatThrownBy(() -> store.write(2, BLOCK, filled(4096, 2)))
-          .isInstanceOf(StorageException.OutOfSpace.class);
-      store.checkpoint();
-
-      assertThat(holds(store, 2, 0, 4096, 2)).isTrue();
-      assertThat(holds(store, 2, 4096, 2 * BLOCK - 4096, 1)).isTrue();
-    }
-  }
-
-  @Test
   void survivesFullFileSystemAndReclaimsDeletedSpace() throws IOException {
     try (var disk = SmallTmpfs.mount(dir, 64)) {
       try (var store = open(4096)) {

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,36 +115,6 @@ class JournaledExtentStoreTest {
       store.flush();
       assertThat(flushes.getAndSet(0)).isEqualTo(1);
     }
-  }
-
-  @Test
-  void aSharedBlockIsCopiedByTheCheckpointAndOnlyWhereItWasNotWritten() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8, 4);
-    var store = disks.open();
-    store.create(1, 0, HEADER);
-    store.write(1, 0, filled(2 * BLOCK, 1));
-    store.create(2, 1, HEADER);
-    store.flush();
-    var writtenBytes = new AtomicLong();
-    disks
-        .disk(ExtentStoreFileType.DATA)
-        .inject((operation, offset, length) -> {
-          if (operation == DiskFault.Operation.WRITE && offset > 0) { // not the label
-            writtenBytes.addAndGet(length);
-          }
-        });
-
-    store.write(2, 4096, filled(4096, 2));
-    store.flush();
-    assertThat(writtenBytes).hasValue(4096);
-    assertThat(store.usedBytes()).isEqualTo(3 * BLOCK);
-    store.checkpoint();
-    assertThat(writtenBytes).hasValue(BLOCK);
-
-    store.write(2, BLOCK, filled(BLOCK / 2, 2));
-    store.write(2, BLOCK + BLOCK / 2, filled(BLOCK / 2, 2));
-    store.checkpoint();
-    assertThat(writtenBytes).hasValue(2 * BLOCK);
   }
 
   @Test

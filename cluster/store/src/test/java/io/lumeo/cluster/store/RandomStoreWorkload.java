@@ -51,18 +51,9 @@ final class RandomStoreWorkload {
   }
 
   void step() throws IOException {
-    attempt(this::changeOrFlush);
-  }
-
-  /// Like [#step], but mostly snapshots, writes of one page and flushes.
-  void stepAfterSnapshot() throws IOException {
-    attempt(this::snapshotOrWritePage);
-  }
-
-  private void attempt(GroupCommitter.Action step) throws IOException {
     int before = possible.size();
     try {
-      step.run();
+      changeOrFlush();
     } catch (StorageException.OutOfSpace _) {
       possible.subList(before, possible.size()).clear();
       refusals++;
@@ -84,7 +75,8 @@ final class RandomStoreWorkload {
     switch (random.nextInt(20)) {
       case 0, 1, 2 -> {
         if (pids.size() == MOST_EXTENTS) {
-          delete(pid);
+          possible.add(now().delete(pid));
+          store.delete(pid);
         } else {
           create(random.nextInt(4) == 0 ? 0 : pid);
         }
@@ -98,33 +90,6 @@ final class RandomStoreWorkload {
       case 9, 10, 11 -> change(pid, true);
       default -> change(pid, false);
     }
-  }
-
-  private void snapshotOrWritePage() throws IOException {
-    var pids = List.copyOf(now().replicas().keySet());
-    long pid = pids.get(random.nextInt(pids.size()));
-    switch (random.nextInt(10)) {
-      case 0 -> changeOrFlush();
-      case 1, 2 -> {
-        if (pids.size() == MOST_EXTENTS) {
-          delete(pid);
-        } else {
-          create(pid);
-        }
-      }
-      case 3, 4, 5 -> flush();
-      default -> {
-        int offset = random.nextInt(EXTENT / 4096) * 4096;
-        var page = bytes(4096);
-        possible.add(now().write(pid, offset, page, false));
-        store.write(pid, offset, MemorySegment.ofArray(page));
-      }
-    }
-  }
-
-  private void delete(long pid) throws IOException {
-    possible.add(now().delete(pid));
-    store.delete(pid);
   }
 
   private void create(long parent) throws IOException {

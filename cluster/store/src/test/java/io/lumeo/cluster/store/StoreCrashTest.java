@@ -31,35 +31,6 @@ class StoreCrashTest {
     assertThat(live(SimulatedStoreFiles.formatted(5), random)).isPositive();
   }
 
-  /// With 64 blocks most copies are deferred; with 8, freed blocks are reused and writes refused.
-  @SeededTest(seeds = 2, nightly = 100)
-  void deferredCopiesSurviveAPowerCut(Random random) throws IOException {
-    for (int blocks : new int[] {64, 8}) {
-      var disks = SimulatedStoreFiles.formatted(blocks);
-      var store = withSharedExtent(disks);
-      var workload = new RandomStoreWorkload(store, ExtentStoreModel.of(store), random);
-      cutAtEveryFlush(disks, workload, random);
-      for (int step = 0; step < 100; step++) {
-        workload.stepAfterSnapshot();
-        assertThat(ExtentStoreModel.of(store)).isEqualTo(workload.now());
-        if (random.nextInt(10) == 0) {
-          disks.runBackground();
-        }
-      }
-    }
-  }
-
-  /// A store with an empty log, whose extent 2 shares four blocks of ones with extent 1.
-  private static JournaledExtentStore withSharedExtent(SimulatedStoreFiles disks)
-      throws IOException {
-    var store = disks.open();
-    store.create(1, 0, HEADER);
-    store.write(1, 0, filled(4 * BLOCK, 1));
-    store.create(2, 1, HEADER);
-    store.checkpoint();
-    return store;
-  }
-
   /// Each life begins with a recovery, in which the power is cut as well. Returns the refusals.
   private static int live(SimulatedStoreFiles formatted, Random random) throws IOException {
     var disks = formatted;
@@ -156,60 +127,6 @@ class StoreCrashTest {
     store.flush();
 
     assertThat(holds(disks.crash(random).open(), 2, 0, 4096, 2)).isTrue();
-  }
-
-  @Test
-  void aCopyHasWhatItsOriginGotInTheBatchThatIsBeingLogged() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8, 16);
-    var store = withSharedExtent(disks);
-    store.delete(2);
-    store.flush();
-    store.write(1, 0, filled(4096, 2));
-    store.create(2, 1, HEADER);
-    var log = disks.disk(ExtentStoreFileType.LOG);
-    log.inject((_, _, _) -> {
-      log.inject(DiskFault.NONE);
-      store.write(2, 4096, filled(4096, 3));
-      assertThat(holds(store, 2, 0, 4096, 2)).isTrue();
-    });
-
-    store.flush();
-    store.flush();
-
-    assertThat(holds(disks.copy().open(), 2, 4096, 4096, 3)).isTrue();
-  }
-
-  @Test
-  void aCheckpointCopiesAPageWhoseOverwriteIsNotYetLogged() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8, 4);
-    var store = withSharedExtent(disks);
-    long start = disks.get(ExtentStoreFileType.LOG).readLabel().position();
-    store.write(2, 0, filled(4096, 2));
-    for (int i = 0; i < 40; i++) { // half of the log, so that a checkpoint is begun
-      store.flush();
-      store.write(2, BLOCK, filled(BLOCK, 1));
-    }
-    store.write(2, 4096, filled(4096, 3));
-
-    disks.runBackground();
-
-    assertThat(disks.get(ExtentStoreFileType.LOG).readLabel().position()).isGreaterThan(start);
-    assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
-  }
-
-  @SeededTest(seeds = 2)
-  void aFailedCopyStopsTheStoreAndIsRepeatedByTheReplay(Random random) throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8);
-    var store = withSharedExtent(disks);
-    store.write(2, 0, filled(4096, 2));
-    store.flush();
-    disks.disk(ExtentStoreFileType.DATA).inject(DiskFault.always(DiskFault.Operation.READ));
-
-    assertThatThrownBy(store::checkpoint).isInstanceOf(StorageException.Failed.class);
-
-    var found = disks.crash(random).open();
-    assertThat(holds(found, 2, 0, 4096, 2)).isTrue();
-    assertThat(holds(found, 2, 4096, BLOCK - 4096, 1)).isTrue();
   }
 
   @Test

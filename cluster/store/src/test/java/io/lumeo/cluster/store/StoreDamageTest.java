@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ExtentGeometry;
-import io.lumeo.testing.DiskFault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.TestRepetitions;
 import java.io.IOException;
@@ -19,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -210,56 +208,6 @@ class StoreDamageTest {
 
     assertThatThrownBy(() -> store.tryRead(1, 0, page))
         .isInstanceOf(StorageException.Damaged.class);
-  }
-
-  @Test
-  void aBadSectorInTheOriginOfADeferredCopyDamagesOnlyItsPage() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8);
-    var store = withFlushedBlock(disks);
-    store.create(2, 1, HEADER);
-    store.write(2, 0, filled(4096, 2));
-    store.flush();
-    var killed = disks.copy();
-    long bad = ExtentStoreFileType.DATA.contentOffset + 4096;
-    DiskFault badSector =
-        (operation, offset, lengthBytes) -> {
-          if (operation == DiskFault.Operation.READ
-              && offset <= bad
-              && bad < offset + lengthBytes) {
-            throw new IOException("bad sector");
-          }
-        };
-    disks.disk(ExtentStoreFileType.DATA).inject(badSector);
-    killed.disk(ExtentStoreFileType.DATA).inject(badSector);
-
-    store.checkpoint();
-
-    for (var copied : List.of(store, killed.open())) {
-      assertThat(holds(copied, 2, 0, 4096, 2)).isTrue();
-      assertDamaged(copied, 2, 4096);
-      assertThat(holds(copied, 2, 8192, BLOCK - 8192, 1)).isTrue();
-    }
-  }
-
-  @Test
-  void damageToTheOriginOfADeferredCopyIsDetectedBeforeAndAfterTheCopy() throws IOException {
-    var disks = SimulatedStoreFiles.formatted(8);
-    var store = withFlushedBlock(disks);
-    store.create(2, 1, HEADER);
-    store.write(2, 0, filled(4096, 2));
-    store.flush();
-    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset, 0);
-    disks.flip(ExtentStoreFileType.DATA, ExtentStoreFileType.DATA.contentOffset + 4096, 0);
-    var replayed = disks.copy().open();
-
-    assertDamaged(store, 2, 4096);
-    store.checkpoint();
-
-    for (var copied : List.of(store, replayed)) {
-      assertThat(holds(copied, 2, 0, 4096, 2)).isTrue();
-      assertDamaged(copied, 2, 4096);
-      assertThat(holds(copied, 2, 8192, BLOCK - 8192, 1)).isTrue();
-    }
   }
 
   @ParameterizedTest
