@@ -47,6 +47,8 @@ class HttpStackTest {
         .check(ProductionCode.CLASSES);
   }
 
+  /// The benchmarks' client is minimal, because it shares the CPUs with the servers that it
+  /// measures.
   @Test
   void noOtherClassWritesOrParsesTheProtocol() throws IOException {
     var files = new ArrayList<String>();
@@ -55,7 +57,9 @@ class HttpStackTest {
         files.add(file.getFileName().toString());
       }
     }
-    assertThat(files).containsExactlyInAnyOrder("HttpServer.java", "HelidonConnectionAdapter.java");
+    assertThat(files)
+        .containsExactlyInAnyOrder(
+            "HttpServer.java", "HelidonConnectionAdapter.java", "S3BenchmarkClient.java");
   }
 
   @Test
