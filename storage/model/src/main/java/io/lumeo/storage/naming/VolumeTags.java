@@ -60,6 +60,7 @@ public final class VolumeTags {
   private static final String POLICY = "lumeo.policy=";
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
+  private static final String ATTACHED_TO = "lumeo.attached-to=";
 
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
@@ -150,6 +151,18 @@ public final class VolumeTags {
   /// The host path of an encrypted volume's key file, if recorded.
   public static Optional<String> keyFileIn(Collection<String> tags) {
     return valueOf(KEY_FILE, tags);
+  }
+
+  /// The tag that restricts a cluster volume to the gateway with this node name. A name that is no
+  /// gateway's, such as `none`, excludes all. Remove the previous tag in the change that adds this
+  /// one.
+  public static String attachedTo(String node) {
+    return ATTACHED_TO + node;
+  }
+
+  /// The node name in the tag of [#attachedTo].
+  public static Optional<String> attachedToIn(Collection<String> tags) {
+    return valueOf(ATTACHED_TO, tags);
   }
 
   /// Tags as one installation sees them. On another installation's volumes, policy and trash tags

@@ -82,6 +82,15 @@ class VolumeTagsTest {
   }
 
   @Test
+  void anAttachmentCanBeSetButIsNotInherited() {
+    var tags = tags("a", VolumeTags.attachedTo("node-1"));
+
+    assertThat(VolumeTags.attachedToIn(tags)).contains("node-1");
+    assertThatCode(() -> VolumeTags.checkNotReserved(tags)).doesNotThrowAnyException();
+    assertThat(VolumeTags.attachedToIn(VolumeTags.withInherited(tags("b"), tags))).isEmpty();
+  }
+
+  @Test
   void volumeCopiesPreserveOtherFields() {
     var volume =
         new Volume(
