@@ -10,5 +10,6 @@ module io.lumeo.block {
   exports io.lumeo.block;
   exports io.lumeo.block.linux to
       io.lumeo.cluster.erasure,
-      io.lumeo.fuse;
+      io.lumeo.fuse,
+      io.lumeo.service;
 }

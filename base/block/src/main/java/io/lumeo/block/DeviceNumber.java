@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The major and minor number of a Linux device.
-record DeviceNumber(long major, long minor) {
+public record DeviceNumber(long major, long minor) {
 
   /// Decodes a libc `dev_t`.
   static DeviceNumber of(long device) {
@@ -15,7 +15,9 @@ record DeviceNumber(long major, long minor) {
   }
 
   /// The number of the device node at `path`; 0:0 for a regular file.
-  static DeviceNumber at(Path path) throws IOException {
+  ///
+  /// @throws IOException if it does not exist
+  public static DeviceNumber at(Path path) throws IOException {
     return of(((Number) Files.getAttribute(path, "unix:rdev")).longValue());
   }
 

@@ -45,7 +45,7 @@ public record DocPageRunner(Path scratch) {
         losetup --list --noheadings --output NAME,BACK-FILE | while read -r device file; do
           # A file that a FUSE program shows is missing or empty for all but the page that has mounted it.
           case $file in
-            "$PWD"/* | /tmp/lumeo-volume-*)
+            "$PWD"/* | /run/lumeo-attachments/*)
               ! [ -s "$file" ] || { umount "$device" || true; losetup --detach "$device"; } ;;
           esac
         done

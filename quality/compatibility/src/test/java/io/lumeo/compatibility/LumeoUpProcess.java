@@ -1,5 +1,7 @@
 package io.lumeo.compatibility;
 
+import java.io.IOException;
+import java.util.stream.Stream;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
@@ -63,14 +65,23 @@ public final class LumeoUpProcess implements AutoCloseable {
     run(words.toArray()).expectSuccess();
   }
 
-  public void umount(String name) {
-    run("volume", "umount", name).expectSuccess();
+  public void umount(String name, Object... options) { run(Stream.concat(Stream.of("volume", "umount", name), Stream.of(options)).toArray()).expectSuccess();
     mounted.remove(name);
   }
 
   /// Kills the server with SIGKILL.
   public void kill() {
     server.kill();
+  }
+
+  /// Starts a new server in place of a killed one. It takes over the mounts.
+  public LumeoUpProcess restart() throws IOException {
+    server.close();
+    Files.deleteIfExists(directory.resolve("server.json"));
+    var next = in(directory);
+    next.mounted.addAll(mounted);
+    mounted.clear();
+    return next;
   }
 
   /// Unmounts all remaining mounts.

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo volume mount`: mounts a volume of a served pool, or of a cluster through a gateway.
+/// `lumeo volume mount`: mounts a volume on this host.
 
 @Command(
     name = "mount",
@@ -77,12 +77,13 @@ final class VolumeMountCommand implements Callable<Integer> {
       return printer.dryRun("mount '%s'%s at %s".formatted(name, whose, mountPoint));
     }
     if (!address.address.system().isEmpty()) {
-      change.setDirectory(mounted.directory());
+      mounted.directory().ifPresent(change::setDirectory);
     }
+    var undo = mounted.directory().isPresent() ? name + change.directoryOption() : address.address.quoted();
     printer.done(
-        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s%s'"
-            .formatted(name, mountPoint, name, change.directoryOption()),
+        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'".formatted(name, mountPoint, undo),
         mounted.mount());
-    return ExitCode.OK.code();
+
+return ExitCode.OK.code();
   }
 }

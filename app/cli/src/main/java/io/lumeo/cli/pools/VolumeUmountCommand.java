@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import picocli.CommandLine.Option;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.mount.MountService;
@@ -19,6 +20,9 @@ final class VolumeUmountCommand implements Callable<Integer> {
 
   @Mixin private MountSourceOptions address;
 
+  @Option(names = "--force", description = "Discard unwritten data if the volume's server is not running.")
+  private boolean force;
+
   VolumeUmountCommand(CliSession session) {
     this.session = session;
     this.change = new PoolCommandOptions.WithDryRun(session.environment().variables());
@@ -30,7 +34,7 @@ final class VolumeUmountCommand implements Callable<Integer> {
     var context =
         session.context(
             change.selector(address.configuration), change.output, change.dryRun, false);
-    var mount = new MountService(context).unmount(address.address);
+    var mount = new MountService(context).unmount(address.address, force);
     var printer = change.output.to(session.console());
     if (change.dryRun) {
       return printer.dryRun(

@@ -1,5 +1,6 @@
 package io.lumeo.block.linux;
 
+import java.lang.foreign.ValueLayout;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -12,7 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 
-/// Bindings to the Linux system calls that file devices need.
+/// Bindings to the Linux system calls that file devices and NBD devices need.
 ///
 /// Every method follows the kernel's convention: zero or more on success, `-errno` on failure (see
 /// [Errno]). Constants come from `asm-generic`; those used here are the same on x86-64 and aarch64.
@@ -180,6 +181,35 @@ public final class LinuxSyscalls {
   /// `offset`; `-ENXIO` if there is none.
   public static long lseek(int descriptor, long offset, int whence) {
     return callForLong(LSEEK, descriptor, MemorySegment.ofAddress(offset), whence, 0);
+  }
+
+  /// Creates a socket that is closed on `exec`, and returns the descriptor.
+  public static int socket(int domain, int type, int protocol) {
+    return call(find("socket"), domain, type | O_CLOEXEC, protocol, 0);
+  }
+
+  /// Connects a socket to a `struct sockaddr`.
+  public static int connect(int descriptor, byte[] address) {
+    return callWithBuffer("connect", descriptor, address);
+  }
+
+  /// Reads from a socket and returns the byte count, which may be short.
+  public static int read(int descriptor, byte[] target) {
+    return callWithBuffer("read", descriptor, target);
+  }
+
+  /// Writes to a socket and returns the byte count, which may be short.
+  public static int write(int descriptor, byte[] source) {
+    return callWithBuffer("write", descriptor, source);
+  }
+
+  private static int callWithBuffer(String function, int descriptor, byte[] bytes) {
+    try (var arena = Arena.ofConfined()) {
+      var buffer = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes);
+      int result = call(find(function), descriptor, buffer.address(), bytes.length, 0);
+      MemorySegment.ofArray(bytes).copyFrom(buffer);
+      return result;
+    }
   }
 
   public static int flock(int descriptor, int operation) {

@@ -1,5 +1,7 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.cluster.driver.ClusterAdmin;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.cluster.driver.AddedDisksView;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.ExtentView;
@@ -29,6 +31,18 @@ public record ClusterService(SelectedCluster cluster) {
   /// @param commands the restart command for each step
   public record UpgradePlan(
       String version, List<RollingUpgrade.UpgradeStep> steps, List<String> commands) {}
+
+  /// Checks that the default system is a cluster with a gateway of this name, running or not.
+  ///
+  /// @throws StorageSystemException.NotFound if it has none
+  /// @throws IOException if the configuration is unreadable or invalid
+  public static void requireGateway(ServiceContext context, String name) throws StorageSystemException, IOException {
+    var nodes = context.read("", (system, _) -> ClusterAdmin.of(system).status().nodes());
+    if (nodes.stream().noneMatch(node -> node.role() == PeerIdentity.Role.GATEWAY && node.name().equals(name))) {
+      throw new StorageSystemException.NotFound(
+          "the cluster has no gateway '%s'; run one with this name on that node".formatted(HumanFormat.sanitize(name)));
+    }
+  }
 
   /// Returns the cluster's status.
   ///

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Runs external programs.
-class ExternalToolRunner {
+final class ExternalToolRunner {
   /// The exit codes of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
 
@@ -43,7 +43,18 @@ class ExternalToolRunner {
     return outcome.output();
   }
 
-  /// Starts a program without waiting for it.
+  /// Fails with the package to install if a program is missing.
+  void requireInstalled(String debianPackage, String program) throws StorageException {
+    if (!isInstalled(program)) {
+      throw notInstalled(debianPackage, program);
+    }
+  }
+
+  private static StorageException notInstalled(String debianPackage, String program) {
+    return new StorageException.Unsupported(
+        "cannot run %s; install the package %s".formatted(program, debianPackage));
+  }
+
   Process start(String debianPackage, ProcessBuilder builder) throws IOException {
     builder.command(withSystemPath(builder.command()));
     try {
@@ -57,8 +68,7 @@ class ExternalToolRunner {
                 .formatted(program, e.getMessage()),
             e);
       }
-      throw new StorageException.Unsupported(
-          "cannot run %s; install the package %s".formatted(program, debianPackage));
+      throw notInstalled(debianPackage, program);
     }
   }
 

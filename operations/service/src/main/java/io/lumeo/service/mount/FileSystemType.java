@@ -1,5 +1,8 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.block.StorageException;
+import java.util.stream.Stream;
 import java.util.List;
 import java.util.Locale;
 
@@ -15,7 +18,7 @@ public enum FileSystemType {
   }
 
   /// The name that `blkid` and `mount` use.
-  String typeName() {
+  public String typeName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
@@ -28,8 +31,14 @@ public enum FileSystemType {
     return debianPackage;
   }
 
-  /// The command that creates the file system on `device`.
-  List<String> mkfsCommand(String device) {
-    return List.of("mkfs." + typeName(), "-q", device);
+  /// Looks up a type by its [#typeName].
+  ///
+  /// @throws StorageException.InvalidArgument if it is not supported
+  public static FileSystemType named(String name) throws StorageException {
+    return Stream.of(values())
+        .filter(type -> type.typeName().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new StorageException.InvalidArgument(
+            "file system '%s' is not supported; use ext4 or xfs".formatted(HumanFormat.sanitize(name))));
   }
 }

@@ -24,30 +24,23 @@ final class MountRecordStore {
   private static final String DIRECTORY = "mounts";
   private static final int MAX_BYTES = 1 << 16;
   private static final String RECORD = ".json";
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-
   private final Path dir;
-  private final String bootId;
 
-  private MountRecordStore(Path dir, String bootId) {
+  private MountRecordStore(Path dir) {
     this.dir = dir;
-    this.bootId = bootId;
   }
 
   /// Opens the store of the pool in `directory`.
-  static MountRecordStore of(Path directory) throws IOException {
-    var bootId = Files.readString(BOOT_ID).strip();
-    return new MountRecordStore(directory.toAbsolutePath().resolve(DIRECTORY), bootId);
+  static MountRecordStore of(Path directory) {
+    return new MountRecordStore(directory.toAbsolutePath().resolve(DIRECTORY));
   }
 
-  /// False if nothing is mounted from the pool in `directory`.
+/// False if nothing is mounted from the pool in `directory`.
   static boolean mayExist(Path directory) {
     return !Files.notExists(directory.resolve(DIRECTORY), LinkOption.NOFOLLOW_LINKS);
   }
 
-  String bootId() {
-    return bootId;
-  }
+  
 
   /// Reads a volume's mount record, if it has one.
   ///
@@ -58,8 +51,7 @@ final class MountRecordStore {
     }
     try (var records = open()) {
       var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));
-      var mount = JsonRecordMapper.fromTree(tree, MountRecord.class);
-      return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterReboot());
+      return Optional.of(JsonRecordMapper.fromTree(tree, MountRecord.class));
     } catch (NoSuchFileException _) {
       return Optional.empty();
     }

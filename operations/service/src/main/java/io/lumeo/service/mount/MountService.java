@@ -1,5 +1,11 @@
 package io.lumeo.service.mount;
 
+import java.nio.file.Files;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.RunningServerInfo;
+import io.lumeo.block.TrustedDirectory;
+import java.util.UUID;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.service.client.PoolServerClient;
 import io.lumeo.service.local.LocalServiceContext;
@@ -13,8 +19,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Mounts volumes of a served pool, or of a cluster through a gateway. Requires root.
+/// Mounts volumes of any system on this host. Requires root.
 public record MountService(LocalServiceContext context) {
+  /// Holds the mount records of systems that have no directory.
+  private static final Path RECORDS = Path.of("/run/lumeo-mounts");
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
   /// @param fileSystem created if the volume was never written; or null
@@ -29,11 +37,11 @@ public record MountService(LocalServiceContext context) {
 
   /// A mounted volume.
   ///
-  /// @param directory of its pool or gateway
+  /// @param directory of its pool or gateway; empty for other systems
   /// @param foreignOwner of that directory, if it is neither the caller nor root
   /// @param mount null in a dry run
   public record MountResult(
-      String name, Path directory, Optional<String> foreignOwner, @Nullable MountRecord mount) {}
+      String name, Optional<Path> directory, Optional<String> foreignOwner, @Nullable MountRecord mount) {}
 
   /// Mounts a volume. One of another user's pool needs confirmation.
   ///
@@ -42,116 +50,162 @@ public record MountService(LocalServiceContext context) {
   public MountResult mount(StorageAddress address, MountOptions options)
       throws StorageSystemException, IOException {
     var directory = directory(address);
-    var request = request(directory, address, options);
-    var mounts = new VolumeMounter(directory, new ExternalToolRunner());
-    mounts.check(request);
-    var owner = mounts.foreignOwner();
-    if (context.dryRun()) {
-      return new MountResult(request.displayName(), directory, owner, null);
-    }
-    if (owner.isPresent()) {
-      confirmForeign(directory, request, owner.get());
-    }
-    return new MountResult(request.displayName(), directory, owner, mounts.mount(request));
+    return directory.isPresent()
+        ? mountServed(directory.get(), address, options)
+        : mountByAddress(address, options);
   }
 
-  /// Unmounts a volume and detaches its device, also if its server has died.
+  /// Unmounts a volume and detaches its device.
   ///
+  /// @param force whether to discard cached writes if the volume's server is not running
   /// @throws StorageSystemException if the address cannot be resolved
   /// @throws IOException if the caller is not root, or the volume is busy or not mounted
-  public MountRecord unmount(StorageAddress address) throws StorageSystemException, IOException {
+  public MountRecord unmount(StorageAddress address, boolean force)
+      throws StorageSystemException, IOException {
     var directory = directory(address);
-    var found = lookUp(directory, address);
+    var found =
+        directory.isPresent()
+            ? lookUp(directory.get(), address)
+            : Optional.of(find(address.system(), address));
+    var records = directory.orElseGet(() -> recordsOf(found.orElseThrow().volume()));
     // A plain name is resolved among the mounts: a gateway directory has no credentials, and
     // unmounting must work after the server has died.
     var key =
         found.isPresent()
             ? found.get().volume().storedName()
-            : MountRecordStore.of(directory).resolve(address.path());
-    var mounts = new VolumeMounter(directory, new ExternalToolRunner());
+            : MountRecordStore.of(records).resolve(address.path());
+    var mounts = new VolumeMounter(records);
     var mount =
-        mounts.find(
-            key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
-    return context.dryRun() ? mount : mounts.umount(mount);
+        mounts.find(key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
+    return context.dryRun() ? mount : mounts.umount(mount, force);
   }
 
-  private Path directory(StorageAddress address) throws StorageSystemException, IOException {
+  /// The directory of the address's pool, cluster or gateway.
+  private Optional<Path> directory(StorageAddress address) throws StorageSystemException, IOException {
     if (context.selector().paths().isSpecified()) {
-      throw noDirectory();
+      throw new StorageException.Unsupported(
+          "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
+              + " as the SYSTEM of the address");
     }
     var system = address.system();
-    var named =
-        system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
+    var named = system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
     if (named.isPresent()) {
-      return named.get();
+      return named;
     }
     return system.isEmpty()
-        ? PoolDirectoryLocator.defaultDirectory(context.environment().variables())
-        : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
+        ? Optional.of(PoolDirectoryLocator.defaultDirectory(context.environment().variables()))
+        : context.locator().locate(system).directory();
   }
 
-  private VolumeMounter.MountRequest request(
-      Path directory, StorageAddress address, MountOptions options)
+  private MountResult mountByAddress(StorageAddress address, MountOptions options)
+      throws StorageSystemException, IOException {
+    var found = find(address.system(), address);
+    var request = request(found, state(IncompleteCopyValidator.check(found.volume())), options);
+    var records = recordsOf(found.volume());
+    var mounts = new VolumeMounter(records);
+    mounts.check(request);
+    MountRecord mount = null;
+    if (!context.dryRun()) {
+      VolumeMounter.requireRoot();
+      Files.createDirectories(records);
+      var attachments = new AttachmentService(context, null);
+      mount = mounts.mount(request, attachments.source(address.system(), found.volume(), request.readOnly()));
+    }
+    return new MountResult(request.displayName(), Optional.empty(), Optional.empty(), mount);
+  }
+
+  private MountResult mountServed(Path directory, StorageAddress address, MountOptions options)
       throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
-    String name;
-    String snapshot;
-    String exportName;
-    GatewayDirectory.ExportState export;
-    if (gateway.isPresent()) {
-      var found = lookUp(directory, address);
-      var volume = found.map(NamedVolume::volume);
-      snapshot = found.map(NamedVolume::snapshot).orElse(null);
-      name = volume.map(Volume::storedName).orElse(address.path());
-      exportName = volume.map(MountService::exportName).orElse(name);
-      export = gateway.get().inspect(exportName);
-    } else {
-      var found = find(directory, address);
-      var volume = IncompleteCopyValidator.check(found.volume());
-      snapshot = found.snapshot();
-      var data = volume.data();
-      name = volume.storedName();
-      exportName = exportName(volume);
-      export =
-          new GatewayDirectory.ExportState(
-              volume.isSnapshot(),
-              data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
+    var found =
+        gateway.isPresent() && !gateway.get().hasCredentials() ? lookUp(directory, address) : Optional.of(find(StorageAddress.systemOf(directory), address));
+    var export = found.map(one -> one.volume().uuid()).orElse(address.path());
+    var state =
+        gateway.isPresent()
+            ? gateway.get().inspect(export)
+            : state(IncompleteCopyValidator.check(found.orElseThrow().volume()));
+    var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket(directory);
+    var request =
+        found.isPresent()
+            ? request(found.get(), state, options)
+            : request(export, null, socket + ":" + export, state, options);
+    var mounts = new VolumeMounter(directory);
+    mounts.check(request);
+    Optional<String> owner;
+    try (var trusted = TrustedDirectory.open(directory)) {
+      owner = trusted.foreignOwner();
     }
+    MountRecord mount = null;
+    if (!context.dryRun()) {
+      if (owner.isPresent()) {
+        confirmForeign(directory, request, export, owner.get());
+      }
+      VolumeMounter.requireRoot();
+      mount = mounts.mount(request, VolumeSource.nbd(socket, export, request.readOnly()));
+    }
+    return new MountResult(request.displayName(), Optional.of(directory), owner, mount);
+  }
+
+  private static GatewayDirectory.ExportState state(Volume volume) {
+    var data = volume.data();
+    return new GatewayDirectory.ExportState(
+        volume.isSnapshot() || volume.readOnly(),
+        data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
+  }
+
+  private static VolumeMounter.MountRequest request(
+      NamedVolume found, GatewayDirectory.ExportState state, MountOptions options) {
+    return request(found.volume().storedName(), found.snapshot(), found.volume().uuid(), state, options);
+  }
+
+  private static VolumeMounter.MountRequest request(
+      String name, @Nullable String snapshot, String attachment, GatewayDirectory.ExportState state, MountOptions options) {
     return new VolumeMounter.MountRequest(
         name,
         snapshot,
-        exportName,
+        attachment,
         options.mountPoint().toAbsolutePath(),
         options.fileSystem(),
-        options.readOnly() || export.readOnly(),
-        export.written(),
+        options.readOnly() || state.readOnly(),
+        state.written(),
         options.suid(),
         options.dev());
+  }
+
+  private static Path recordsOf(Volume volume) {
+    return RECORDS.resolve(UUID.nameUUIDFromBytes(volume.pool().getBytes(UTF_8)).toString());
+  }
+
+  private static String serverSocket(Path directory) throws IOException {
+    var server =
+        RunningServerInfo.find(directory)
+            .orElseThrow(() ->
+                new StorageException.Failed(
+                    "no server is running for %s".formatted(directory),
+                    RemedyAction.SERVE_POOL.of(directory).withInstruction("start one with '{command}'")));
+    if (server.nbdSocket() == null) {
+      throw new StorageException.Unsupported(
+          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
+    }
+    return server.nbdSocket();
   }
 
   /// A volume and, if it is a snapshot, its `VOLUME@SNAPSHOT`.
   private record NamedVolume(Volume volume, @Nullable String snapshot) {}
 
-  private NamedVolume find(Path directory, StorageAddress address)
+  private NamedVolume find(String system, StorageAddress address)
       throws StorageSystemException, IOException {
     return context.read(
-        StorageAddress.systemOf(directory),
+        system,
         (_, names) -> {
           var volume = names.volumeOrSnapshot(address.path());
           return new NamedVolume(
-              volume,
-              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
+              volume, names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
         });
   }
 
-  private static StorageException noDirectory() {
-    return new StorageException.Unsupported(
-        "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
-            + " as the SYSTEM of the address");
-  }
-
-  /// The kernel trusts file system metadata, which the pool's owner controls.
-  private void confirmForeign(Path directory, VolumeMounter.MountRequest request, String owner)
+/// The kernel trusts file system metadata, which the pool's owner controls.
+  private void confirmForeign(Path directory, VolumeMounter.MountRequest request, String export, String owner)
       throws IOException {
     var warning =
         ("the pool in %s belongs to user %s, who could feed malicious data to the kernel"
@@ -163,7 +217,7 @@ public record MountService(LocalServiceContext context) {
     context.confirm(warning);
     var server = PoolServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(request.export()).close(); // fails if another user serves the socket
+      server.get().open(export).close(); // fails if another user serves the socket
     }
   }
 
@@ -185,11 +239,6 @@ public record MountService(LocalServiceContext context) {
                   + " VOLUME or VOLUME@SNAPSHOT without a pool")
               .formatted(path, dir));
     }
-    return Optional.of(find(dir, address));
-  }
-
-  /// A snapshot's name alone may be ambiguous.
-  private static String exportName(Volume volume) {
-    return volume.isSnapshot() ? volume.uuid() : volume.name();
-  }
+    return Optional.of(find(StorageAddress.systemOf(dir), address));
+}
 }

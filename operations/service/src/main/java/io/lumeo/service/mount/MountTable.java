@@ -1,5 +1,6 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.block.DeviceNumber;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,11 +16,16 @@ import java.util.regex.Pattern;
 record MountTable(List<Entry> entries) {
   private static final Pattern OCTAL = Pattern.compile("\\\\([0-7]{3})");
 
-  /// One mount: the device (or whatever the source is called) and the directory.
-  record Entry(String directory, String source) {}
+  /// One mount.
+  ///
+  /// @param device the file system's device number, as `MAJOR:MINOR`
+  /// @param readOnly whether this mount rejects writes
+  /// @param superblockReadOnly whether all mounts of the file system do, for example after an error
+  record Entry(
+      String directory, String device, String type, boolean readOnly, boolean superblockReadOnly) {}
 
   static MountTable read() throws IOException {
-    return parse(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.UTF_8));
+    return parse(new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8));
   }
 
   /// Lines of `id parent major:minor root directory options… - type source options`.
@@ -28,11 +34,18 @@ record MountTable(List<Entry> entries) {
     for (var line : text.lines().toList()) {
       var fields = List.of(line.split(" "));
       int separator = fields.indexOf("-");
-      if (separator > 4 && fields.size() > separator + 2) {
-        entries.add(new Entry(unescape(fields.get(4)), unescape(fields.get(separator + 2))));
+      if (separator > 5 && fields.size() > separator + 3) {
+        entries.add(
+            new Entry(
+                unescape(fields.get(4)),
+                fields.get(2),
+                fields.get(separator + 1),
+                fields.get(5).startsWith("ro"),
+                fields.get(separator + 3).matches("ro(,.*)?|.*,(emergency_ro|shutdown)(,.*)?")));
       }
     }
-    return new MountTable(entries);
+
+return new MountTable(entries);
   }
 
   /// The topmost mount at a directory.
@@ -40,6 +53,17 @@ record MountTable(List<Entry> entries) {
     return entries.reversed().stream()
         .filter(entry -> entry.directory().equals(directory))
         .findFirst();
+  }
+
+  /// The mounts of the file system on a block device.
+  List<Entry> of(Path device) throws IOException {
+    var number = DeviceNumber.at(device).toString();
+    return entries.stream().filter(entry -> entry.device().equals(number)).toList();
+  }
+
+  /// The topmost mount at a directory, if it is of the file system on this device.
+  Optional<Entry> at(String directory, Path device) throws IOException {
+    return at(directory).filter(of(device)::contains);
   }
 
   /// Spaces and the like are written as `\040`.

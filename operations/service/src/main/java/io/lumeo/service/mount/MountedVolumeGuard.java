@@ -83,7 +83,7 @@ public record MountedVolumeGuard(Path directory, AdmissionCheck next) implements
 
   private Optional<String> mountPoint(String name) throws StorageSystemException {
     try {
-      return new VolumeMounter(directory, new ExternalToolRunner()).mountPoint(name);
+      return new VolumeMounter(directory).mountPoint(name);
     } catch (IOException e) {
       throw new StorageSystemException.Denied(
           "cannot determine whether '%s' is mounted: %s".formatted(name, e.getMessage()));

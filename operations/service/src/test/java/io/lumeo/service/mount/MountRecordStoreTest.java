@@ -28,12 +28,14 @@ class MountRecordStoreTest {
   }
 
   private MountRecord write(String volume) throws IOException {
-    var mount =
-        MountRecord.planned(volume, "/mnt", false, records.bootId()).withDevice("/dev/nbd0");
-    return records.write(mount.withConnection(new NbdDevices.DeviceConnection(5, 6L)));
+    return write(volume, null);
   }
 
-  private static void permit(Path path, String permissions) throws IOException {
+  private MountRecord write(String volume, String snapshot) throws IOException {
+    return records.write(new MountRecord(volume, snapshot, "/mnt", false, "uuid"));
+  }
+
+private static void permit(Path path, String permissions) throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
   }
 
@@ -48,7 +50,7 @@ class MountRecordStoreTest {
     assertThat(records.read("v")).isEmpty();
     var mount = write("v");
     assertThat(records.read("v")).hasValue(mount);
-    assertThat(mount.connection()).isEqualTo(new NbdDevices.DeviceConnection(5, 6L));
+    
 
     write("w");
     records.remove("v");
@@ -95,7 +97,7 @@ class MountRecordStoreTest {
     write("v");
     var dir = directory.resolve("mounts");
     var mine = records.read("v").orElseThrow();
-    var forged = MountRecord.planned("v", "/forged", false, records.bootId());
+    var forged = new MountRecord("v", null, "/forged", false, "uuid");
     MountRecordStore.of(elsewhere).write(forged);
     var link = directory.resolve("link");
     Files.createSymbolicLink(link, elsewhere.resolve("mounts"));
@@ -137,30 +139,18 @@ class MountRecordStoreTest {
   }
 
   @Test
-  void aRebootInvalidatesProcessesAndDevices() throws Exception {
-    var mount = write("v");
-    var earlier = MountRecord.planned("v", "/mnt", false, "an earlier boot").withFuse("/fuse", 7L);
-    Files.write(directory.resolve("mounts/v.json"), Json.write(earlier.withDevice("/dev/loop3")));
+  
 
-    var left = records.read("v").orElseThrow();
-
-    assertThat(left).isNotEqualTo(mount);
-    assertThat(left.device()).isNull();
-    assertThat(left.fusePid()).isNull();
-    assertThat(left.fuseDirectory()).isEqualTo("/fuse");
-  }
-
-  @Test
-  void snapshotsAreKnownByNameInsteadOfAlias() throws Exception {
+void snapshotsAreKnownByNameInsteadOfAlias() throws Exception {
     assertThat(records.resolve("monday")).isEqualTo("monday");
-    var aliased = records.write(write("monday+5f3a9c0e").withSnapshot("b@monday"));
+    var aliased = write("monday+5f3a9c0e", "b@monday");
     assertThat(aliased.displayName()).isEqualTo("b@monday");
     assertThat(records.resolve("monday")).isEqualTo(aliased.volume());
 
-    var volume = write("monday");
+    write("monday");
     assertThat(records.resolve("monday")).isEqualTo("monday");
 
-    assertThat(records.write(volume.withSnapshot("a@monday")).displayName()).isEqualTo("monday");
+    assertThat(write("monday", "a@monday").displayName()).isEqualTo("monday");
     assertThatThrownBy(() -> records.resolve("monday"))
         .hasMessage("monday is ambiguous; specify one of: a@monday, b@monday");
   }

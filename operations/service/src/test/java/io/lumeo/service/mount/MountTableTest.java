@@ -17,14 +17,14 @@ class MountTableTest {
 
   @Test
   void theDeviceIsFoundByItsDirectory() {
-    assertThat(TABLE.at("/").orElseThrow().source()).isEqualTo("/dev/sda1");
-    assertThat(TABLE.at("/mnt/with space").orElseThrow().source()).isEqualTo("/dev/loop0");
+    assertThat(TABLE.at("/").orElseThrow().device()).isEqualTo("8:1");
+    assertThat(TABLE.at("/mnt/with space").orElseThrow().device()).isEqualTo("7:0");
     assertThat(TABLE.at("/mnt")).isEmpty();
   }
 
   @Test
   void theLastMountCoversThoseBefore() {
-    assertThat(TABLE.at("/mnt/twice").orElseThrow().source()).isEqualTo("/dev/loop2");
+    assertThat(TABLE.at("/mnt/twice").orElseThrow().device()).isEqualTo("7:2");
   }
 
   @Test

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and nbd-client all
-/// run in a guest.
+/// Tests `lumeo volume mount` with kernel NBD devices. The server, the commands and the CSI driver
+/// all run in a guest.
 @Tag("cli")
 @Tag("service")
 class MountByNbdClientIT {
@@ -34,11 +34,16 @@ class MountByNbdClientIT {
             exec %s "$@"
             SCRIPT
             chmod +x /run/lumeo
+            cat >/run/up <<'SCRIPT'
+            rm -f /run/pool/server.json
             /run/lumeo up /run/pool --nbd unix --rest 0 --data-size 1G >/run/up.log 2>&1 &
             until [ -e /run/pool/server.json ]; do
               kill -0 $! || { cat /run/up.log >&2; exit 1; }
               busybox usleep 100000
             done
+            echo $! >/run/up.pid
+            SCRIPT
+            sh /run/up
             """
                 .formatted(
                     LumeoUpProcess.command().stream()
@@ -57,10 +62,18 @@ class MountByNbdClientIT {
   }
 
   @Test
-  void filesPersistAndForeignDeviceIsUntouched() throws IOException {
+  void filesSurviveAServerRestartAndForeignDeviceIsUntouched() throws IOException {
     lumeo("volume mount vol0 /mnt --fs ext4");
     guest
-        .shell("echo 'by nbd' >/mnt/note; grep '^/dev/nbd0 /mnt ext4' /proc/mounts")
+        .shell(
+            """
+            grep '^/dev/nbd0 /mnt ext4' /proc/mounts
+            kill -KILL "$(cat /run/up.pid)"
+            (echo 'by nbd' >/mnt/note && sync /mnt/note) &
+            writer=$!
+            sh /run/up
+            wait $writer
+            """)
         .expectSuccess();
     lumeo("volume umount vol0");
     guest

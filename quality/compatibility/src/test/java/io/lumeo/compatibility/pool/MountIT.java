@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `lumeo volume mount` on this machine, by nbdfuse and a loop device. Needs root and `/dev/fuse`.
+/// `lumeo volume mount` on this machine, by FUSE and a loop device. Needs root and `/dev/fuse`.
 @Tag("cli")
 @Tag("service")
 class MountIT {
@@ -78,7 +78,7 @@ class MountIT {
         .forEach(left::append);
     ProcessHandle.allProcesses()
         .flatMap(process -> process.info().commandLine().stream())
-        .filter(line -> line.contains("nbdfuse"))
+        .filter(line -> line.contains("qemu-storage-daemon"))
         .filter(line -> line.contains(served.toString()) || line.contains(scratch.toString()))
         .forEach(left::append);
     return left.toString();
@@ -106,12 +106,13 @@ class MountIT {
   @Test
   void nothingIsMountedWithinThePoolsDirectory() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
-    var notes = Files.readString(served.resolve("mounts/v.json"));
-    var shown = Path.of(notes.replaceFirst("(?s).*\"fuseDirectory\": ?\"([^\"]+)\".*", "$1"));
+    var device = ExternalTool.named("findmnt").run("-no", "SOURCE", mountPoint).stdout().strip();
+    var shown = Path.of(ExternalTool.named("losetup").run("-nO", "BACK-FILE", device).stdout().strip()).getParent();
 
     assertThat(shown.toRealPath().startsWith(served.toRealPath())).isFalse();
     assertThat(shown.resolve("disk")).isRegularFile();
-    lumeo.umount("v");
+
+lumeo.umount("v");
     assertThat(shown).doesNotExist();
   }
 
@@ -228,8 +229,8 @@ class MountIT {
     try (var other = LumeoUpProcess.in(scratch.resolve("pool"))) {
       other.mount("vol0", mountPoint, "--fs", "ext4");
       other.kill();
-
-      other.umount("vol0");
+      assertThat(other.run("volume", "umount", "vol0").expectExit(7).stderr()).contains("start its server, or discard unwritten data with --force");
+      other.umount("vol0", "--force");
     }
     assertThat(leftOnTheMachine()).isEmpty();
   }

@@ -1,0 +1,323 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.block.DeviceNumber;
+import java.nio.file.Files;
+import io.lumeo.storage.health.HostShell;
+import java.io.IOException;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.util.List;
+import io.lumeo.service.local.LocalServiceContext;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.lumeo.service.volume.ProvisioningService;
+import io.lumeo.service.local.ResolvedStorageSystem;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.StorageSystemException;
+import java.util.stream.Stream;
+import io.lumeo.storage.Volume;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.service.volume.VolumeService;
+
+
+/// Attaches and mounts volumes of the default system for plug-ins. Requires root.
+///
+/// Every method is idempotent, and works from the kernel's state rather than from memory. Methods
+/// that take a UUID do not contact the storage system. Calls for one volume must not overlap.
+///
+/// @param gateway the directory of this host's gateway, for cluster volumes; null for the one in
+///   the cluster's directory
+public record AttachmentService(LocalServiceContext context, @Nullable Path gateway) {
+  private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
+  private static final FileSystemTools FILE_SYSTEMS = new FileSystemTools(DEVICES.tools());
+
+  /// Replaces [ProvisioningService#BLANK] while the only data of a volume is from `mkfs`.
+  private static final String FORMATTING = "lumeo.formatting";
+
+  /// The usage of a mounted file system.
+  ///
+  /// @param availableBytes the free space, less the part that is reserved for root
+  public record FileSystemUsage(
+      long sizeBytes, long usedBytes, long availableBytes, long inodes, long usedInodes) {}
+
+  /// A file system that is ready to be mounted.
+  ///
+  /// @param options those that any mount of it needs
+  public record FileSystemDevice(Path device, String type, List<String> options) {}
+
+  /// The state of a path at which a volume is mounted.
+  ///
+  /// @param usage null for a raw device, and if there is a problem
+  /// @param problem the reason why I/O fails or waits, or null
+  public record MountStatus(
+      long deviceBytes, boolean readOnly, @Nullable FileSystemUsage usage, @Nullable String problem) {}
+
+  /// Resumes the attachments whose data path has died. Call it every few seconds.
+  ///
+  /// @throws IOException if the caller is not root
+  public void recover() throws IOException {
+    VolumeMounter.requireRoot();
+    DEVICES.recover();
+  }
+
+  /// Attaches a volume for use as a raw device. It will never be formatted.
+  ///
+  /// @throws StorageSystemException if it cannot be activated or has no address
+  /// @throws IOException if it cannot be attached
+  public Path attachDevice(Volume volume) throws StorageSystemException, IOException {
+    var device = attach(volume);
+    markUsed(volume);
+    return device;
+  }
+
+  /// Attaches a volume, and formats it if it is [blank][ProvisioningService#BLANK] and has no
+  /// signature.
+  ///
+  /// @param type null for the existing one, or else ext4
+  /// @throws StorageSystemException.Refused if it holds anything but that file system
+  /// @throws IOException if it cannot be attached, read or formatted
+  public FileSystemDevice attachFileSystem(Volume volume, @Nullable FileSystemType type)
+      throws StorageSystemException, IOException {
+    var device = attach(volume);
+    boolean isBlank =
+        volume.tags().contains(ProvisioningService.BLANK) && (volume.data() == null || volume.data().usedBytes() == 0);
+    if ((isBlank || volume.tags().contains(FORMATTING)) && FILE_SYSTEMS.probe(device).isEmpty()) {
+      var storage = new ProvisioningService(context);
+      storage.retag(volume, List.of(FORMATTING), List.of(ProvisioningService.BLANK));
+      FILE_SYSTEMS.format(device, Objects.requireNonNullElse(type, FileSystemType.EXT4));
+      return requireFileSystem(storage.resolve(volume.uuid()), device, type);
+    }
+    return requireFileSystem(volume, device, type);
+  }
+
+  private FileSystemDevice requireFileSystem(Volume volume, Path device, @Nullable FileSystemType type)
+      throws StorageSystemException, IOException {
+    var found = FILE_SYSTEMS.probe(device);
+
+var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
+    var name = found.orElse("no file system");
+    if (wanted.stream().noneMatch(it -> it.typeName().equals(name))) {
+      throw new StorageSystemException.Refused(
+          "volume '%s' contains %s instead of %s, and is not formatted because it may hold data"
+              .formatted(volume.name(), name, type == null ? "ext4 or xfs" : type));
+    }
+    markUsed(volume);
+    // Without discards, the space of deleted files never returns to the pool.
+    return new FileSystemDevice(device, name, FileSystemTools.requiredOptions(name, List.of("discard")));
+  }
+
+  /// Mounts a volume as in [#attachFileSystem], and grows a writable file system that is smaller
+  /// than the volume. If mounting fails, the volume is detached again.
+  ///
+  /// @throws StorageSystemException if the volume cannot be used, or something else is mounted there
+  /// @throws IOException if it cannot be attached or mounted
+  public void mount(Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
+      throws StorageSystemException, IOException {
+    var directory = Files.createDirectories(mountPoint).toRealPath();
+    var mounted = existingMount(volume.uuid(), directory);
+    if (mounted.isPresent() && type != null && !type.typeName().equals(mounted.get().type())) {
+      throw new StorageSystemException.AlreadyExists(
+          "%s is already mounted as %s, not %s".formatted(directory, mounted.get().type(), type));
+    }
+    if (mounted.isEmpty()) {
+      boolean wasAttached = DEVICES.device(volume.uuid()).isPresent();
+      try {
+        var fileSystem = attachFileSystem(volume, type);
+        var all = Stream.concat(Stream.of("discard"), options.stream()).toList();
+        FILE_SYSTEMS.mount(fileSystem.device(), fileSystem.type(), directory, all);
+      } catch (StorageSystemException | IOException e) {
+        if (!wasAttached) {
+          detachAfter(e, volume);
+        }
+        throw e;
+      }
+    } else {
+      attach(volume); // fails if the mount is left from an attachment that has been revoked
+    }
+    grow(volume);
+  }
+
+  /// Makes a mounted directory or the attached device of a volume appear at `target`.
+  ///
+  /// @throws StorageSystemException.AlreadyExists if `target` is mounted differently
+  /// @throws IOException if it cannot be mounted
+  public void bind(String uuid, Path source, Path target, boolean readOnly, List<String> options) throws StorageSystemException, IOException { var mounted = existingMount(uuid, target);
+    if (mounted.isEmpty()) {
+      if (Files.isDirectory(source)) {
+        Files.createDirectories(target);
+      } else if (Files.notExists(target)) {
+        Files.createFile(target);
+      }
+      FILE_SYSTEMS.bind(source, target, readOnly, options);
+    } else if (mounted.get().readOnly() != readOnly && !mounted.get().superblockReadOnly()) {
+      throw new StorageSystemException.AlreadyExists(
+          "%s is already mounted %s".formatted(target, readOnly ? "writable" : "read-only"));
+    }
+  }
+
+  /// The directories at which a volume's file system is mounted.
+  ///
+  /// @throws IOException if the mount table cannot be read
+  public List<Path> mountPoints(String uuid) throws IOException {
+    var device = DEVICES.device(uuid);
+    return device.isEmpty()
+        ? List.of()
+        : MountTable.read().of(device.get()).stream().map(it -> Path.of(it.directory())).toList();
+  }
+
+  /// Describes the mount at `path`; empty if it is not of this volume.
+  ///
+  /// @throws IOException if the kernel's state cannot be read
+  public Optional<MountStatus> status(String uuid, Path path) throws IOException {
+    var mount = mountOf(uuid, path);
+    if (mount.isEmpty()) {
+      return Optional.empty();
+    }
+    var device = DEVICES.device(uuid).orElseThrow();
+    boolean isFileSystem = MountTable.read().of(device).contains(mount.get());
+    var problem = DEVICES.problem(uuid).orElse(null);
+    if (isFileSystem && mount.get().superblockReadOnly() && !mount.get().readOnly()) {
+      problem = "its file system has become read-only; see the kernel log";
+    }
+    var usage = isFileSystem && problem == null ? FILE_SYSTEMS.usage(path) : null;
+    return Optional.of(
+        new MountStatus(DeviceAttacher.sizeOf(device), mount.get().readOnly(), usage, problem));
+  }
+
+  /// Grows the device of an attached volume, and its file system if that is mounted writable.
+  ///
+  /// @throws IOException if either cannot be grown
+  public void grow(Volume volume) throws IOException {
+    DEVICES.grow(volume.uuid(), volume.sizeBytes());
+    var device = DEVICES.device(volume.uuid()).orElseThrow();
+    var writable = MountTable.read().of(device).stream().filter(it -> !it.readOnly()).findFirst();
+    if (writable.isPresent()) {
+      FILE_SYSTEMS.grow(device, writable.get());
+    }
+  }
+
+  /// Unmounts everything at `path`, even if its device is dead.
+  ///
+  /// @throws IOException if it is busy
+  public void unmount(Path path) throws IOException {
+    var mountPoint = canonical(path);
+    while (MountTable.read().at(mountPoint).isPresent()) {
+      FILE_SYSTEMS.unmount(mountPoint);
+    }
+  }
+
+  /// Detaches a volume, if it is attached.
+  ///
+  /// @throws StorageException.Busy if it is still mounted, in any mount namespace
+  public void detach(String uuid) throws IOException {
+    DEVICES.detach(uuid);
+  }
+
+  /// The source of a volume, which is activated if necessary.
+  VolumeSource source(String system, Volume volume, boolean readOnly)
+      throws StorageSystemException, IOException {
+    var target = context.locator().locate(system);
+    
+    var directory = gateway == null ? target.directory() : Optional.of(gateway);
+    var own = directory.flatMap(GatewayDirectory::at);
+    if (own.isPresent()) {
+      return VolumeSource.nbd(own.get().socket().toString(), volume.uuid(), readOnly);
+    }
+    var address = volume.attributes().address();
+    if (address == null && !volume.active() && directory.isEmpty()) {
+      var lookup = VolumeLookup.any(new StorageAddress(system, volume.uuid()));
+      new VolumeService(context).activate(lookup, true);
+      address = context.read(system, (_, names) -> lookup.resolve(names)).attributes().address();
+    }
+    if (address == null || gateway != null) {
+      throw new StorageSystemException.Unreachable(
+          gateway == null
+              ? "volume '%s' is not exported; start its server".formatted(volume.name())
+              : "%s is not the directory of a gateway".formatted(gateway));
+    }
+    return address.startsWith("/")
+        ? localDevice(target, address, readOnly)
+        : VolumeSource.of(address, volume.uuid(), readOnly);
+  }
+
+  /// A device of another host could have the same path as one of this host.
+  private static VolumeSource localDevice(ResolvedStorageSystem target, String path, boolean readOnly)
+      throws StorageSystemException, IOException {
+    if (!target.configured().setup().settings().location().shell().destination().isEmpty()) {
+      throw new StorageSystemException.Unsupported(
+          "%s is a device of %s; run this on that host".formatted(path, target.name()));
+    }
+    return new VolumeSource(path, readOnly);
+  }
+
+  private Path attach(Volume volume) throws StorageSystemException, IOException {
+    var source = source("", IncompleteCopyValidator.check(volume), volume.readOnly());
+    if (DEVICES.device(volume.uuid()).isEmpty()) {
+      requireNoClient(volume);
+    }
+    var device = DEVICES.attach(volume.uuid(), source);
+    DEVICES.grow(volume.uuid(), volume.sizeBytes());
+    return device;
+  }
+
+  /// Only a cluster prevents two writers by itself. A server takes a moment to notice a disconnect.
+  private void requireNoClient(Volume volume) throws StorageSystemException, IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
+    while (context.read(
+        "",
+        (system, names) -> !names.pool(volume.pool()).supports(StorageCapability.NODES) && system.isInUse(volume.uuid()))) {
+      if (!retries.awaitNextAttempt()) {
+        throw new StorageSystemException.Busy(
+            "volume '%s' is in use by another client or host; disconnect that first".formatted(volume.name()));
+      }
+    }
+  }
+
+  private void markUsed(Volume volume) throws StorageSystemException, IOException {
+    new ProvisioningService(context).retag(volume, List.of(), List.of(ProvisioningService.BLANK, FORMATTING));
+  }
+
+  private static void detachAfter(Exception failure, Volume volume) {
+    try {
+      DEVICES.detach(volume.uuid());
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  /// Empty if nothing is mounted at `path`.
+  private static Optional<MountTable.Entry> existingMount(String uuid, Path path)
+      throws StorageSystemException, IOException {
+    var mount = mountOf(uuid, path);
+    if (mount.isEmpty() && MountTable.read().at(canonical(path)).isPresent()) {
+      throw new StorageSystemException.AlreadyExists(
+          "something else is mounted at %s; unmount it first".formatted(path));
+    }
+    return mount;
+  }
+
+  /// The mount at `path`, if it is the volume's file system or its device.
+  private static Optional<MountTable.Entry> mountOf(String uuid, Path path) throws IOException {
+    var device = DEVICES.device(uuid);
+    var table = MountTable.read();
+    var mount = table.at(canonical(path));
+    if (device.isEmpty() || mount.isEmpty()) {
+      return Optional.empty();
+    }
+    boolean matches =
+        table.of(device.get()).contains(mount.get())
+            || (mount.get().type().endsWith("tmpfs")
+                && DeviceNumber.at(path).equals(DeviceNumber.at(device.get())));
+    return matches ? mount : Optional.empty();
+  }
+
+  /// The path as the mount table has it. Only the parent is accessed.
+  private static String canonical(Path path) throws IOException {
+    var absolute = path.toAbsolutePath().normalize();
+    var parent = absolute.getParent();
+    return parent == null || !Files.exists(parent)
+        ? absolute.toString()
+        : parent.toRealPath().resolve(absolute.getFileName()).toString();
+  }
+}

@@ -1,0 +1,170 @@
+package io.lumeo.service.mount;
+
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import java.time.Duration;
+import java.nio.file.Files;
+import java.util.HashMap;
+import java.io.IOException;
+import io.lumeo.common.json.Json;
+import java.util.List;
+import java.util.Map;
+import java.nio.file.NoSuchFileException;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.block.StorageException;
+
+
+/// The `qemu-storage-daemon` of one attachment. It presents a volume to the kernel, caches nothing,
+/// and reconnects and resends requests when the volume's server restarts. It outlives the process
+/// that started it.
+///
+/// @param directory private to root; holds the daemon's PID file, sockets and FUSE file
+record VolumeProxy(Path directory, ExternalToolRunner tools) {
+  /// How long requests wait for a server before they fail.
+  static final int RECONNECT_SECONDS = 600;
+
+  private static final String PACKAGE = "qemu-system-common";
+  private static final String PROGRAM = "qemu-storage-daemon";
+  private static final String VOLUME_NODE = "volume";
+  private static final String CLIENT_NODE = "client";
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration POLL = Duration.ofMillis(5);
+
+  /// The file that [#startFuse] exports.
+  Path file() {
+    return directory.resolve("disk");
+  }
+
+  /// The socket that [#startNbd] listens on.
+  Path socket() {
+    return directory.resolve("nbd.sock");
+  }
+
+  /// Starts the daemon, and returns when [#file] is usable.
+  void startFuse(VolumeSource source) throws IOException {
+    Files.createFile(file());
+    var export = Map.of("type", "fuse", "mountpoint", file().toString(), "allow-other", "off");
+    start(source, List.of(), export);
+  }
+
+  /// Starts the daemon, and returns when [#socket] is usable.
+  void startNbd(VolumeSource source) throws IOException {
+    var server = List.of("--nbd-server", "addr.type=unix,addr.path=" + socket());
+    start(source, server, Map.of("type", "nbd", "name", ""));
+  }
+
+  boolean isRunning() throws IOException {
+    return process().isPresent();
+  }
+
+  /// Opens a new connection to the volume, because an NBD client learns the size only when it
+  /// connects.
+  void resize(VolumeSource source, long sizeBytes) throws IOException {
+    var node = CLIENT_NODE + Long.toHexString(System.nanoTime());
+    try (var monitor = QemuMonitor.connect(monitor())) {
+      monitor.execute("blockdev-add", source.blockdev(node));
+      monitor.execute("blockdev-reopen", Map.of("options", List.of(volumeNode(source, node))));
+      for (var other : (List<?>) monitor.execute("query-named-block-nodes", Map.of("flat", true))) {
+        if (Json.at(other, "node-name") instanceof String name
+            && name.startsWith(CLIENT_NODE)
+            && !name.equals(node)) {
+          monitor.execute("blockdev-del", Map.of("node-name", name));
+        }
+      }
+      monitor.execute("block_resize", Map.of("node-name", VOLUME_NODE, "size", sizeBytes));
+    }
+  }
+
+  /// Lets the daemon flush and exit, and kills it if its server does not respond.
+  void stop() throws IOException {
+    if (!terminate(ProcessHandle::destroy)) {
+      kill();
+    }
+  }
+
+  /// Kills the daemon. Unlike [#stop], this never answers a pending request with an error.
+  void kill() throws IOException {
+    if (!terminate(ProcessHandle::destroyForcibly)) {
+      throw new StorageException.Busy(
+          "%s for %s does not exit; check the kernel log".formatted(PROGRAM, directory));
+    }
+  }
+
+  private void start(VolumeSource source, List<String> server, Map<String, String> exportOptions)
+      throws IOException {
+    tools.requireInstalled(PACKAGE, PROGRAM);
+    var export = new HashMap<String, Object>(exportOptions);
+    export.putAll(Map.of("id", "export", "node-name", VOLUME_NODE, "writable", !source.readOnly()));
+    var command = new ArrayList<String>();
+    if (Files.isDirectory(Path.of("/run/systemd/system"))) {
+      // Stopping a service or a container kills every process in its control group.
+      command.addAll(List.of("systemd-run", "--scope", "--quiet", "--collect"));
+      // At shutdown, units stop in the reverse order.
+      command.add("--property=After=lumeo-server.service lumeofs-gateway.service network.target");
+      command.add("--property=Before=containerd.service docker.service kubelet.service");
+    }
+    command.add("env");
+    command.addAll(source.environment());
+    command.addAll(List.of(PROGRAM, "--daemonize", "--pidfile", pidFile().toString()));
+    command.addAll(List.of("--blockdev", Json.writeString(source.blockdev(CLIENT_NODE))));
+    command.addAll(List.of("--blockdev", Json.writeString(volumeNode(source, CLIENT_NODE))));
+    command.addAll(List.of("--chardev", "socket,id=qmp,server=on,wait=off,path=" + monitor()));
+    command.addAll(List.of("--monitor", "chardev=qmp"));
+    command.addAll(server);
+    command.addAll(List.of("--export", Json.writeString(export)));
+    var result = tools.run(PACKAGE, command);
+    if (result.exitCode() != 0) {
+      // QEMU repeats the failing option before the reason.
+      var reason = result.output().replaceAll("(?m)^.*\\}: ", "").replace('\n', ' ');
+      throw new StorageException.Failed("cannot attach %s: %s".formatted(source.address(), reason));
+    }
+  }
+
+  private static Map<String, Object> volumeNode(VolumeSource source, String client) {
+    return Map.of(
+        "driver", "raw",
+        "node-name", VOLUME_NODE,
+        "file", client,
+        "read-only", source.readOnly(),
+        "discard", "unmap");
+  }
+
+  /// Returns false if the daemon is still running after the timeout.
+  private boolean terminate(Consumer<ProcessHandle> signal) throws IOException {
+    var process = process();
+    process.ifPresent(signal);
+    var retries = new RetryWindow(EXIT_TIMEOUT, POLL);
+    while (process.filter(this::isDaemon).isPresent()) {
+      if (!retries.awaitNextAttempt()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Optional<ProcessHandle> process() throws IOException {
+    try {
+      var pid = Files.readString(pidFile()).strip();
+      return pid.isEmpty()
+          ? Optional.empty()
+          : ProcessHandle.of(Long.parseLong(pid)).filter(this::isDaemon);
+    } catch (NoSuchFileException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// PIDs are reused, and a zombie has no arguments.
+  private boolean isDaemon(ProcessHandle process) {
+    return process.info().commandLine().orElse("").contains(pidFile().toString());
+  }
+
+private Path pidFile() {
+    return directory.resolve("pid");
+  }
+
+  private Path monitor() {
+    return directory.resolve("qmp.sock");
+  }
+}

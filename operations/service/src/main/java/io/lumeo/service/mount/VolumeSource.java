@@ -1,0 +1,96 @@
+package io.lumeo.service.mount;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.Optional;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import io.lumeo.storage.naming.RbdAddress;
+import io.lumeo.block.StorageException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+
+/// The origin of an attached device's data.
+///
+/// @param address a block device, an NBD URI without TLS, or an [RbdAddress]
+record VolumeSource(String address, boolean readOnly) {
+  private static final Pattern UNIX = Pattern.compile("nbd\\+unix:///([^?]*)\\?socket=(.+)");
+  private static final Pattern TCP = Pattern.compile("nbd://\\[?([^/\\]]+)]?:(\\d+)/(.*)");
+
+  /// An export of the NBD server at a Unix socket.
+  static VolumeSource nbd(String socket, String export, boolean readOnly) {
+    return new VolumeSource(
+        "nbd+unix:///%s?socket=%s".formatted(URLEncoder.encode(export, UTF_8), socket), readOnly);
+  }
+
+  /// A volume at its own address. An NBD export is opened by UUID, so that a reconnection cannot
+  /// reach another volume that has taken its name.
+  static VolumeSource of(String address, String uuid, boolean readOnly) {
+    var byUuid =
+        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid));
+    return new VolumeSource(byUuid, readOnly);
+  }
+
+  boolean isDevice() {
+    return address.startsWith("/");
+  }
+
+  /// The socket of its NBD server, if that is a Unix socket.
+  Optional<Path> socket() {
+    var unix = UNIX.matcher(address);
+    return unix.matches() ? Optional.of(Path.of(unix.group(2))) : Optional.empty();
+  }
+
+  /// The options of QEMU's `blockdev-add`.
+  Map<String, Object> blockdev(String node) throws StorageException {
+    var options = new HashMap<String, Object>();
+    options.putAll(Map.of("node-name", node, "read-only", readOnly, "discard", "unmap"));
+    var unix = UNIX.matcher(address);
+    var tcp = TCP.matcher(address);
+    if (unix.matches()) {
+      options.putAll(nbdOptions(Map.of("type", "unix", "path", unix.group(2)), unix.group(1)));
+    } else if (tcp.matches()) {
+      var server = Map.of("type", "inet", "host", tcp.group(1), "port", tcp.group(2));
+      options.putAll(nbdOptions(server, tcp.group(3)));
+    } else {
+      options.putAll(rbdOptions(RbdAddress.parse(address).orElseThrow(this::unsupported)));
+    }
+    return options;
+  }
+
+  /// The environment that QEMU needs: it has no option for a Ceph keyring.
+  List<String> environment() {
+    return RbdAddress.parse(address).map(rbd -> rbd.options().get("keyring")).stream()
+        .map(keyring -> "CEPH_KEYRING=" + keyring)
+        .toList();
+  }
+
+  private static Map<String, Object> nbdOptions(Map<String, String> server, String export) {
+    return Map.of(
+        "driver", "nbd",
+        "server", server,
+        "export", URLDecoder.decode(export, UTF_8),
+        "reconnect-delay", VolumeProxy.RECONNECT_SECONDS);
+  }
+
+  private static Map<String, Object> rbdOptions(RbdAddress rbd) {
+    var path = List.of(rbd.image().split("/", -1));
+    var options = new HashMap<String, Object>();
+    options.putAll(Map.of("driver", "rbd", "pool", path.getFirst(), "image", path.getLast()));
+    options.put("cache", Map.of("direct", true)); // or else killing the proxy would lose writes
+options.compute("namespace", (_, _) -> path.size() == 3 ? path.get(1) : null);
+    options.compute("snapshot", (_, _) -> rbd.snapshot());
+    options.compute("conf", (_, _) -> rbd.options().get("conf"));
+    options.compute("user", (_, _) -> rbd.options().get("id"));
+    return options;
+  }
+
+  private StorageException unsupported() {
+    return new StorageException.Unsupported(
+        "cannot attach %s; use a Unix socket, or NBD without TLS".formatted(address));
+  }
+}

@@ -1,0 +1,178 @@
+package io.lumeo.service.volume;
+
+import java.util.Collection;
+import java.util.function.Function;
+import java.io.IOException;
+import io.lumeo.storage.Inventory;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import io.lumeo.storage.Pool;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.snapshot.SnapshotSpec;
+import java.util.SortedMap;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.StorageSystemException;
+import java.util.stream.Stream;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
+
+
+/// Provisions volumes and snapshots on the default system for plug-ins. Their callers repeat
+/// requests after a timeout or crash, so changes are idempotent and return the resulting object.
+public record ProvisioningService(ServiceContext context) {
+  /// The tag of a volume that was created empty and has never been given to a user. No other volume
+  /// is formatted automatically.
+  public static final String BLANK = "lumeo.blank";
+
+  /// A request for a thin volume.
+  ///
+  /// @param pool empty for the only thin pool; ignored for a clone, which is in its source's pool
+  /// @param sizeBytes the minimum size
+  /// @param source the volume or snapshot to clone, or null
+  /// @param options values of the options that the pool declares
+  public record ProvisioningSpec(
+      String pool,
+      String name,
+      long sizeBytes,
+      @Nullable Volume source,
+      Collection<String> tags,
+      SortedMap<String, String> options) {}
+
+  /// The volumes and snapshots outside the trash.
+  ///
+  /// @throws StorageSystemException if the system cannot be read
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<Volume> list() throws StorageSystemException, IOException {
+    return names().inventory().volumes().stream()
+        .filter(volume -> !VolumeNameResolver.isTrashed(volume))
+        .toList();
+  }
+
+  /// Looks up a volume or snapshot by its UUID.
+  ///
+  /// @throws StorageSystemException if the system cannot be read
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Optional<Volume> find(String uuid) throws StorageSystemException, IOException {
+    return list().stream().filter(volume -> volume.uuid().equals(uuid)).findFirst();
+  }
+
+  /// Looks up a volume or snapshot by any of its names, such as `db@monday`.
+  ///
+  /// @throws StorageSystemException if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Volume resolve(String name) throws StorageSystemException, IOException {
+    return names().volumeOrSnapshot(name);
+  }
+
+  /// Looks up a thin pool by its name or UUID, or the only one if `name` is empty.
+  ///
+  /// @throws StorageSystemException if there is no such pool, or there are several
+  /// @throws IOException if the configuration is unreadable or invalid
+  public Pool pool(String name) throws StorageSystemException, IOException {
+    var names = names();
+    return name.isEmpty()
+        ? PoolService.find(names, name, Pool::isThin)
+        : names.pool(name, "thin pool", Pool::isThin);
+  }
+
+  /// Creates a volume or clone. If a clone cannot be grown to the requested size, it is deleted.
+  ///
+  /// @throws StorageSystemException if the name is taken, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public Volume create(ProvisioningSpec wanted) throws StorageSystemException, IOException {
+    var volumes = new VolumeService(context);
+    var source = wanted.source();
+    var pool = source == null ? pool(wanted.pool()).uuid() : source.pool();
+    if (source == null) {
+      var tags = Stream.concat(wanted.tags().stream(), Stream.of(BLANK)).toList();
+      volumes.create(
+          new VolumeSpec(address(pool), wanted.name(), wanted.sizeBytes(), tags, null, null, null, wanted.options()));
+    } else {
+      volumes.createClone(
+          new CloneSpec(address(source.uuid()), wanted.name(), true, wanted.tags(), null, wanted.options()));
+    }
+    var created =
+        list().stream()
+            .filter(it -> !it.isSnapshot() && it.pool().equals(pool) && it.name().equals(wanted.name()))
+            .findFirst()
+            .orElseThrow(() -> new StorageSystemException.NotFound(
+                "volume '%s' was deleted while it was being created".formatted(wanted.name())));
+    try {
+      return grow(created, wanted.sizeBytes());
+    } catch (StorageSystemException e) {
+      delete(created);
+      throw e;
+    }
+  }
+
+  /// Grows a volume, but not its file system, to at least this size.
+  ///
+  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public Volume grow(Volume volume, long sizeBytes) throws StorageSystemException, IOException {
+    if (volume.sizeBytes() >= sizeBytes) {
+      return volume;
+    }
+    var resize = new ResizeSpec(new SizeChange(0, sizeBytes), ResizeSpec.Direction.GROW, false, false);
+    new VolumeService(context).resize(lookup(volume), resize);
+    return resolve(volume.uuid());
+  }
+
+  /// Snapshots volumes at one instant.
+  ///
+  /// @param name is adjusted to the pool's naming rules
+  /// @param tags the tags for the snapshot of each volume
+  /// @throws StorageSystemException if the name is taken, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public void snapshot(List<Volume> volumes, String name, Function<Volume, List<String>> tags)
+      throws StorageSystemException, IOException {
+    var valid = names().inventory().snapshotNames(volumes.getFirst().pool()).sanitize(name);
+    var specs =
+        volumes.stream()
+            .map(volume -> new SnapshotSpec(volume.uuid(), valid, null, false, true, tags.apply(volume)))
+            .toList();
+    new SnapshotService(context).create("", specs);
+  }
+
+  /// Adds and removes tags in one change, unless they are already as requested.
+  ///
+  /// @throws StorageSystemException if the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public void retag(Volume volume, List<String> add, List<String> remove)
+      throws StorageSystemException, IOException {
+    var missing = add.stream().filter(tag -> !volume.tags().contains(tag)).toList();
+    var present = remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
+    if (!missing.isEmpty() || !present.isEmpty()) {
+      new VolumeService(context).set(lookup(volume), new TagEdit(null, missing, present), null);
+    }
+  }
+
+  /// Deletes a volume or snapshot permanently. Its snapshots and clones remain.
+  ///
+  /// @throws StorageSystemException if it is held or in use, or the change fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public void delete(Volume volume) throws StorageSystemException, IOException {
+    new TrashService(context).delete(List.of(lookup(volume)));
+  }
+
+  /// A stale inventory could lack a volume, which a caller would take for deleted.
+  private VolumeNameResolver names() throws StorageSystemException, IOException {
+    var names = context.read("", (_, resolver) -> resolver);
+    if (names.inventory().isStale()) {
+      throw new StorageSystemException.Unreachable(names.systemName() + ": " + Inventory.STALE_WARNING);
+    }
+    return names;
+  }
+
+  private static VolumeLookup lookup(Volume volume) {
+    return VolumeLookup.any(address(volume.uuid()));
+  }
+
+  private static StorageAddress address(String uuid) {
+    return new StorageAddress("", uuid);
+  }
+}
