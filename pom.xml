@@ -28,6 +28,7 @@
 
     <module>net/nbd</module>
     <module>net/http</module>
+    <module>net/grpc</module>
 
     <module>storage/model</module>
     <module>storage/copies</module>
@@ -67,6 +68,7 @@
 
     <module>app/rest</module>
     <module>app/cli</module>
+    <module>app/plugins</module>
     <module>app/console</module>
     <module>app/server</module>
 
@@ -103,6 +105,8 @@
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
+    <grpc.version>1.85.1</grpc.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <re2j.version>1.8</re2j.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
 
@@ -133,6 +137,7 @@
     <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
+    <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 
     <!-- For a second run that adds the profile `integration` to a build whose unit tests have passed. -->
@@ -311,6 +316,26 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-netty-shaded</artifactId>
+        <version>${grpc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-protobuf-lite</artifactId>
+        <version>${grpc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-stub</artifactId>
+        <version>${grpc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-javalite</artifactId>
+        <version>${protobuf.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
@@ -478,6 +503,16 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>fuse</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>grpc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>plugins</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

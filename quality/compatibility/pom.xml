@@ -20,6 +20,14 @@
       <artifactId>server</artifactId>
     </dependency>
     <dependency>
+      <!-- The gRPC client. -->
+      <groupId>io.lumeo</groupId>
+      <artifactId>grpc</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>alerts</artifactId>
       <scope>test</scope>

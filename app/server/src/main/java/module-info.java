@@ -11,6 +11,7 @@ module io.lumeo.server {
   requires transitive ch.qos.logback.classic;
   requires transitive ch.qos.logback.core;
   requires io.lumeo.copies;
+  requires io.lumeo.plugins;
   requires io.lumeo.cluster.node;
   requires transitive org.slf4j;
   requires static transitive org.jspecify;

@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import io.lumeo.cli.CliSession;
+import io.lumeo.plugins.PluginCommands;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.CliConsole;
@@ -69,7 +71,8 @@ public final class Main {
             List.of(up, serve, login),
             CliCommandRegistry.entries(
                 environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
-            clusterProcesses(environment, console, stop))
+            PluginCommands.entries(new CliSession(environment, console, stop)),
+clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();
   }

@@ -29,10 +29,15 @@ final class ManPage {
     lumeo
         .getSubcommands()
         .forEach((name, command) -> {
-          var section = name.equals("agent") || name.equals("helper") ? 8 : 1;
+          var section = section(name);
           pages.put("lumeo-%s.%d".formatted(name, section), of(command, section));
         });
     return pages;
+  }
+
+  /// Daemons are in section 8.
+  private static int section(String command) {
+    return command.matches("(lumeo-)?(agent|helper|csi|docker-plugin|snapshotter)") ? 8 : 1;
   }
 
   /// Generates the configuration page from its JSON Schema.
@@ -276,7 +281,7 @@ final class ManPage {
     head("SEE ALSO");
     raw(
         others.stream()
-                .map(name -> ".BR %s (%d)".formatted(escaped(name), name.endsWith("agent") ? 8 : 1))
+                .map(name -> ".BR %s (%d)".formatted(escaped(name), section(name)))
                 .reduce((one, next) -> one + ",\n" + next)
                 .orElse("")
             + "\n");

@@ -1,5 +1,7 @@
 package io.lumeo.http;
 
+import java.net.InetAddress;
+import java.net.UnixDomainSocketAddress;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -102,10 +104,15 @@ record HelidonHandlerAdapter(
 
   private HttpServerRequest request(
       String id, ServerRequest received, JsonProgressStream lines, HttpServerExchange exchange) {
-    if (!(received.remotePeer().address() instanceof InetSocketAddress peer)) {
-      throw new CloseConnectionException("the connection was closed to enforce a connection limit");
-    }
-    var fields = new HashMap<String, String>();
+    var peer =
+        switch (received.remotePeer().address()) {
+          case InetSocketAddress remote -> remote.getAddress();
+          case UnixDomainSocketAddress _ -> InetAddress.getLoopbackAddress();
+          case null, default ->
+              throw new CloseConnectionException("the connection was closed to enforce a connection limit");
+        };
+
+var fields = new HashMap<String, String>();
     for (var header : received.headers()) {
       fields.put(header.headerName().lowerCase(), String.join(",", header.allValues()));
     }
@@ -116,7 +123,7 @@ record HelidonHandlerAdapter(
         prologue.method().text(),
         prologue.uriPath().rawPath(),
         prologue.query().rawValue(),
-        proxies.clientAddress(peer.getAddress(), forwarded).getHostAddress(),
+        proxies.clientAddress(peer, forwarded).getHostAddress(),
         fields,
         new HttpRequestBody(received, READER.get(), exchange),
         fields.getOrDefault("accept", "").contains(JsonProgressStream.MEDIA_TYPE)

@@ -1,5 +1,7 @@
 package io.lumeo.http;
 
+import java.nio.file.Path;
+import java.net.UnixDomainSocketAddress;
 import io.helidon.common.concurrency.limits.FixedLimit;
 import io.helidon.http.DirectHandler;
 import io.helidon.http.HeaderNames;
@@ -134,6 +136,26 @@ public final class HttpServer implements AutoCloseable {
       reloaders.add(new CertificateReloader(certificates, listener::reloadTls));
     }
     return new InetSocketAddress(address.getAddress(), listener.port());
+  }
+
+  /// Starts a listener on a Unix socket, whose permissions are the only access control. Its clients
+  /// appear as the loopback address, and the connection limits do not apply to them.
+  ///
+  /// @param socket must not exist
+  /// @throws BindException if the socket cannot be created
+  public synchronized void listen(Path socket, Handler handler) throws BindException {
+    var listener =
+        configure(WebServer.builder())
+            .shutdownHook(false)
+            .shutdownGracePeriod(STOP_GRACE)
+            .bindAddress(UnixDomainSocketAddress.of(socket))
+            .routing(routing(handler))
+            .build()
+            .start();
+    if (!listener.isRunning()) {
+      throw new BindException("cannot listen on %s; see the log".formatted(socket));
+    }
+    listeners.add(listener);
   }
 
   /// Serves one request on the calling thread, and closes the socket. The request's head must

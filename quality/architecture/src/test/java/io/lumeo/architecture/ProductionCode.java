@@ -19,10 +19,10 @@ final class ProductionCode {
 
   static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
-  /// The main classes of all modules. Tests and JMH-generated code are exempt.
+  /// The main classes of all modules. Tests and generated code are exempt.
   static final JavaClasses CLASSES =
       new ClassFileImporter()
-          .withImportOption(location -> !location.contains("jmh_generated"))
+          .withImportOption(location -> !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
           .importPaths(outputs());
 
   private ProductionCode() {}

@@ -1,0 +1,156 @@
+package io.lumeo.plugins.csi;
+
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.grpc.generated.Csi;
+import com.google.protobuf.Empty;
+import io.lumeo.service.mount.FileSystemType;
+import java.nio.file.Files;
+import io.lumeo.grpc.GrpcService;
+import java.io.IOException;
+import java.util.List;
+import java.nio.file.Path;
+import io.lumeo.storage.StorageSystemException;
+import static io.lumeo.grpc.GrpcService.error;
+import io.grpc.Status.Code;
+import static io.lumeo.plugins.csi.CsiDriver.require;
+/// CSI's Node service. Unpublishing, unstaging and statistics do not contact the storage system.
+record CsiNodeService(CsiDriver driver) {
+  private static final int STAGE_UNSTAGE_VOLUME = 1;
+  private static final int GET_VOLUME_STATS = 2;
+  private static final int EXPAND_VOLUME = 3;
+  private static final int VOLUME_CONDITION = 4;
+  private static final int SINGLE_NODE_MULTI_WRITER = 5;
+
+  GrpcService service() {
+    var capabilities =
+        CsiDriver.capabilities(
+            List.of(STAGE_UNSTAGE_VOLUME, GET_VOLUME_STATS, EXPAND_VOLUME, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER));
+    var info = Csi.NodeInfo.newBuilder().setNodeId(driver.node);
+    driver.topology().ifPresent(info::setAccessibleTopology);
+    var node = info.build();
+    return new GrpcService("csi.v1.Node")
+        .unary("NodeGetCapabilities", Empty.getDefaultInstance(), _ -> capabilities)
+        .unary("NodeGetInfo", Empty.getDefaultInstance(), _ -> node)
+        .action("NodeStageVolume", Csi.NodeStageRequest.getDefaultInstance(), this::stage)
+        .action("NodeUnstageVolume", Csi.NodePathRequest.getDefaultInstance(), this::unstage)
+        .action("NodePublishVolume", Csi.NodePublishRequest.getDefaultInstance(), this::publish)
+        .action("NodeUnpublishVolume", Csi.NodePathRequest.getDefaultInstance(), this::unpublish)
+        .unary("NodeGetVolumeStats", Csi.NodePathRequest.getDefaultInstance(), this::stats)
+        .unary("NodeExpandVolume", Csi.NodeExpandRequest.getDefaultInstance(), this::expand);
+  }
+
+  private void stage(Csi.NodeStageRequest request) throws StorageSystemException, IOException {
+    var staging = path("staging_target_path", request.getStagingTargetPath());
+    CsiDriver.requireSupported(request.getVolumeCapability());
+    try (var _ = driver.lock("volume_id", request.getVolumeId())) {
+      ensureStaged(request.getVolumeId(), staging, request.getVolumeCapability());
+    }
+  }
+
+  /// Returns the device or the mounted directory.
+  private Path ensureStaged(String id, Path staging, Csi.VolumeCapability capability)
+      throws StorageSystemException, IOException {
+    var volume = driver.volume(id);
+    if (capability.hasBlock()) {
+      return driver.attachments.attachDevice(volume);
+    }
+    var mount = capability.getMount();
+    var type = mount.getFsType().isEmpty() ? null : FileSystemType.named(mount.getFsType());
+    driver.attachments.mount(volume, staging, type, mount.getMountFlagsList());
+    return staging.toRealPath();
+  }
+
+  private void unstage(Csi.NodePathRequest request) throws IOException {
+    var staging = path("staging_target_path", request.getPath());
+    try (var _ = driver.lock("volume_id", request.getVolumeId())) {
+      driver.attachments.unmount(staging);
+      driver.attachments.detach(request.getVolumeId());
+    }
+  }
+
+  /// Stages the volume again if necessary: after a reboot, the kubelet may skip that call, and the
+  /// pod would write to the node's own disk.
+  private void publish(Csi.NodePublishRequest request) throws StorageSystemException, IOException {
+    var id = request.getVolumeId();
+    var target = path("target_path", request.getTargetPath());
+    var capability = request.getVolumeCapability();
+    CsiDriver.requireSupported(capability);
+    var mode = capability.getAccessMode().getMode();
+    boolean readOnly = request.getReadonly() || mode == Csi.AccessMode.SINGLE_NODE_READER_ONLY;
+    if (readOnly && capability.hasBlock()) {
+      throw error(Code.INVALID_ARGUMENT, "a raw block volume cannot be published read-only; use a clone");
+    }
+    try (var _ = driver.lock("volume_id", id)) { if (request.getStagingTargetPath().isEmpty()) {
+        throw error(Code.FAILED_PRECONDITION, "staging_target_path is required; stage the volume first");
+      }
+      var source = ensureStaged(id, path("staging_target_path", request.getStagingTargetPath()), capability);
+      if (mode == Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER
+          && driver.attachments.status(id, target).isEmpty()
+          && driver.attachments.mountPoints(id).stream().anyMatch(other -> !isSameDirectory(other, source))) {
+        throw error(Code.FAILED_PRECONDITION, "volume %s allows one writer, and is already published".formatted(id));
+      }
+      driver.attachments.bind(id, source, target, readOnly, capability.getMount().getMountFlagsList());
+    }
+  }
+
+  /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
+  private static boolean isSameDirectory(Path mountPoint, Path staging) {
+    return mountPoint.endsWith(staging.subpath(Math.max(0, staging.getNameCount() - 2), staging.getNameCount()));
+  }
+
+  private void unpublish(Csi.NodePathRequest request) throws IOException {
+    var target = path("target_path", request.getPath());
+    try (var _ = driver.lock("volume_id", request.getVolumeId())) {
+      driver.attachments.unmount(target);
+      Files.deleteIfExists(target);
+    }
+  }
+
+  private Csi.VolumeStats stats(Csi.NodePathRequest request) throws IOException {
+    var status = status(request.getVolumeId(), request.getPath());
+    var problem = status.problem();
+    var stats =
+        Csi.VolumeStats.newBuilder()
+            .setVolumeCondition(
+                Csi.VolumeCondition.newBuilder().setAbnormal(problem != null).setMessage(problem == null ? "healthy" : problem));
+    var bytes = Csi.VolumeStats.Usage.newBuilder().setUnit(Csi.VolumeStats.Unit.BYTES);
+    var usage = status.usage();
+    if (usage == null) {
+      return stats.addUsage(bytes.setTotal(status.deviceBytes())).build();
+    }
+    return stats
+        .addUsage(bytes.setTotal(usage.sizeBytes()).setUsed(usage.usedBytes()).setAvailable(usage.availableBytes()))
+        .addUsage(
+            Csi.VolumeStats.Usage.newBuilder()
+                .setUnit(Csi.VolumeStats.Unit.INODES)
+                .setTotal(usage.inodes())
+                .setUsed(usage.usedInodes())
+                .setAvailable(usage.inodes() - usage.usedInodes()))
+        .build();
+  }
+
+  /// Also grows the volume itself, which for a local volume no controller has done.
+  private Csi.ExpandResponse expand(Csi.NodeExpandRequest request) throws StorageSystemException, IOException {
+    try (var _ = driver.lock("volume_id", request.getVolumeId())) {
+      status(request.getVolumeId(), request.getVolumePath());
+      var volume = driver.volume(request.getVolumeId());
+      var grown = new CsiControllerService(driver).grow(volume, request.getCapacityRange());
+      driver.attachments.grow(grown);
+      return Csi.ExpandResponse.newBuilder().setCapacityBytes(grown.sizeBytes()).build();
+    }
+  }
+
+  private AttachmentService.MountStatus status(String id, String path) throws IOException {
+    require("volume_id", !id.isEmpty());
+    require("volume_path", !path.isEmpty());
+    return driver
+        .attachments
+        .status(id, Path.of(path))
+        .orElseThrow(() -> error(Code.NOT_FOUND, "volume %s is not mounted at %s".formatted(id, path)));
+  }
+
+  private static Path path(String field, String value) {
+    require(field, !value.isEmpty());
+    return Path.of(value).toAbsolutePath();
+  }
+}

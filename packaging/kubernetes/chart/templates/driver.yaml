@@ -1,0 +1,63 @@
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata:
+  name: {{ .Values.driverName }}
+spec:
+  attachRequired: {{ .Values.shared }}
+  storageCapacity: {{ not .Values.shared }}
+  fsGroupPolicy: File
+{{- if .Values.storageClass.name }}
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: {{ .Values.storageClass.name }}
+provisioner: {{ .Values.driverName }}
+reclaimPolicy: {{ .Values.storageClass.reclaimPolicy }}
+allowVolumeExpansion: true
+volumeBindingMode: WaitForFirstConsumer
+parameters:
+  {{- range $name, $value := .Values.storageClass.parameters }}
+  {{ $name }}: {{ $value | quote }}
+  {{- end }}
+{{- end }}
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: {{ .Release.Name }}-driver
+  namespace: {{ .Release.Namespace }}
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}-driver}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: {{ .Release.Name }}-driver}
+    spec:
+      # The driver runs in the node's namespaces, so that attachments outlive this pod. It does not use the Kubernetes API.
+      hostPID: true
+      hostIPC: true
+      hostNetwork: true
+      automountServiceAccountToken: false
+      priorityClassName: system-node-critical
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: [{operator: Exists}]
+      containers:
+        - name: driver
+          image: {{ .Values.lumeo.image }}
+          securityContext: {privileged: true}
+          command: [nsenter, -t, "1", -m, --]
+          args:
+            {{- range concat .Values.lumeo.command (list "csi") .Values.lumeo.options }}
+            - {{ quote . }}
+            {{- end }}
+            - --driver-name={{ .Values.driverName }}
+            - --node-id=$(NODE_NAME)
+            - --endpoint=unix://{{ .Values.kubeletDirectory }}/plugins/{{ .Values.driverName }}/csi.sock
+            - --register={{ .Values.kubeletDirectory }}/plugins_registry/{{ .Values.driverName }}-reg.sock
+            {{- if .Values.shared }}
+            - --shared
+            {{- end }}
+          env:
+            - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}

@@ -1,0 +1,52 @@
+{{- if and .Values.groupSnapshots (not .Values.shared) }}{{ fail "the snapshot controller supports groupSnapshots only with shared=true" }}{{ end }}
+{{- $elected := list "--leader-election" }}
+{{- $scope := ternary $elected (list "--node-deployment") .Values.shared }}
+{{- $capacity := ternary list (list "--strict-topology" "--enable-capacity" "--capacity-ownerref-level=0") .Values.shared }}
+{{- $sidecars := dict "provisioner" (concat $scope $capacity) "resizer" (append $elected "--handle-volume-inuse-error=false") }}
+{{- if .Values.shared }}{{ $_ := set $sidecars "attacher" $elected }}{{ end }}
+{{- if .Values.snapshots }}
+{{- $_ := set $sidecars "snapshotter" (append $scope (printf "--feature-gates=CSIVolumeGroupSnapshot=%t" .Values.groupSnapshots)) }}
+{{- end -}}
+# The sidecars call the driver of the node that they run on. Local volumes need them on every node.
+apiVersion: apps/v1
+kind: {{ ternary "Deployment" "DaemonSet" .Values.shared }}
+metadata:
+  name: {{ .Release.Name }}-sidecars
+  namespace: {{ .Release.Namespace }}
+spec:
+  {{- if .Values.shared }}
+  replicas: 2
+  {{- end }}
+  selector:
+    matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}-sidecars}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: {{ .Release.Name }}-sidecars}
+    spec:
+      serviceAccountName: {{ .Release.Name }}
+      priorityClassName: system-cluster-critical
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      {{- if .Values.shared }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}-sidecars}}
+      {{- else }}
+      tolerations: [{operator: Exists}]
+      {{- end }}
+      containers:
+        {{- range $name, $arguments := $sidecars }}
+        - name: {{ $name }}
+          image: {{ required "set registry to the one that has the sig-storage images" $.Values.registry }}/sig-storage/csi-{{ $name }}:{{ get $.Values.sidecars $name }}
+          args: {{ concat (list "--csi-address=/csi/csi.sock" "--timeout=2m") $arguments | toJson }}
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        {{- end }}
+      volumes:
+        - name: socket
+          hostPath: {path: {{ .Values.kubeletDirectory }}/plugins/{{ .Values.driverName }}, type: DirectoryOrCreate}

@@ -1,0 +1,178 @@
+---
+# Source: lumeo-csi/templates/rbac.yaml
+# Only the sidecars use this account, with a short-lived token that is bound to their pod. It cannot read secrets.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: lumeo-csi
+  namespace: kube-system
+---
+# Source: lumeo-csi/templates/driver.yaml
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: lumeo
+provisioner: csi.lumeo.io
+reclaimPolicy: Delete
+allowVolumeExpansion: true
+volumeBindingMode: WaitForFirstConsumer
+parameters:
+---
+# Source: lumeo-csi/templates/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lumeo-csi
+rules:
+  - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
+  - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses, csinodes, volumeattributesclasses], verbs: [get, list, watch]}
+  - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, list, watch, patch]}
+  - {apiGroups: [storage.k8s.io], resources: [volumeattachments/status], verbs: [patch]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotclasses], verbs: [get, list, watch]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents], verbs: [get, list, watch, update, patch]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents/status], verbs: [update, patch]}
+---
+# Source: lumeo-csi/templates/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: lumeo-csi
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: lumeo-csi}
+subjects: [{kind: ServiceAccount, name: lumeo-csi, namespace: kube-system}]
+---
+# Source: lumeo-csi/templates/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: lumeo-csi
+  namespace: kube-system
+rules:
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+---
+# Source: lumeo-csi/templates/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: lumeo-csi
+  namespace: kube-system
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: lumeo-csi}
+subjects: [{kind: ServiceAccount, name: lumeo-csi, namespace: kube-system}]
+
+---
+# Source: lumeo-csi/templates/driver.yaml
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: lumeo-csi-driver
+  namespace: kube-system
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: lumeo-csi-driver}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: lumeo-csi-driver}
+    spec:
+      # The driver runs in the node's namespaces, so that attachments outlive this pod. It does not use the Kubernetes API.
+      hostPID: true
+      hostIPC: true
+      hostNetwork: true
+      automountServiceAccountToken: false
+      priorityClassName: system-node-critical
+      nodeSelector: {}
+      tolerations: [{operator: Exists}]
+      containers:
+        - name: driver
+          image: busybox:1.37
+          securityContext: {privileged: true}
+          command: [nsenter, -t, "1", -m, --]
+          args:
+            - "/usr/bin/lumeo"
+            - "csi"
+            - --driver-name=csi.lumeo.io
+            - --node-id=$(NODE_NAME)
+            - --endpoint=unix:///var/lib/kubelet/plugins/csi.lumeo.io/csi.sock
+            - --register=/var/lib/kubelet/plugins_registry/csi.lumeo.io-reg.sock
+            - --shared
+          env:
+            - {name: PATH, value: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+
+---
+# Source: lumeo-csi/templates/sidecars.yaml
+# The sidecars call the driver of the node that they run on. Local volumes need them on every node.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: lumeo-csi-sidecars
+  namespace: kube-system
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: lumeo-csi-sidecars}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: lumeo-csi-sidecars}
+    spec:
+      serviceAccountName: lumeo-csi
+      priorityClassName: system-cluster-critical
+      nodeSelector: {}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app.kubernetes.io/name: lumeo-csi-sidecars}}
+      containers:
+        - name: attacher
+          image: REGISTRY/sig-storage/csi-attacher:v4.9.0
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election"]
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - name: provisioner
+          image: REGISTRY/sig-storage/csi-provisioner:v5.3.0
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election"]
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - name: resizer
+          image: REGISTRY/sig-storage/csi-resizer:v1.14.0
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election","--handle-volume-inuse-error=false"]
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - name: snapshotter
+          image: REGISTRY/sig-storage/csi-snapshotter:v8.3.0
+          args: ["--csi-address=/csi/csi.sock","--timeout=2m","--leader-election","--feature-gates=CSIVolumeGroupSnapshot=false"]
+          securityContext: {runAsUser: 0, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: socket, mountPath: /csi, readOnly: true}]
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+      volumes:
+        - name: socket
+          hostPath: {path: /var/lib/kubelet/plugins/csi.lumeo.io, type: DirectoryOrCreate}
+
+---
+# Source: lumeo-csi/templates/driver.yaml
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata:
+  name: csi.lumeo.io
+spec:
+  attachRequired: true
+  storageCapacity: false
+  fsGroupPolicy: File

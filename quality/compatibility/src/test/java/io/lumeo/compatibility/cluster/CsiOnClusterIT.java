@@ -1,0 +1,63 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.containers.CsiClient;
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.nio.file.Path;
+import io.lumeo.compatibility.containers.PluginProcess;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.lumeo.compatibility.containers.CsiClient.assertFails;
+import io.grpc.Status.Code;
+
+/// The CSI driver in shared mode. The lost node is a QEMU client, because one machine attaches a
+/// volume only once. Needs root.
+@Tag("plugins")
+class CsiOnClusterIT {
+  @TempDir private Path scratch;
+
+  @Test
+  void volumeMovesFromALostNodeWhichCanNoLongerWrite() throws IOException {
+    var directory = scratch.resolve("cluster");
+    var socket = scratch.resolve("csi.sock");
+    try (var cluster = ProcessCluster.start(directory, 1, 3, 2);
+        var _ =
+            new PluginProcess(
+                "csi", "--dir", directory, "--shared", "--endpoint", "unix://" + socket, "--node-id", "gateway-2",
+                "--gateway", cluster.nbdSocket("gateway-2").getParent());
+        var csi = new CsiClient(socket, scratch)) {
+      var volume = csi.create(CsiClient.request("db", 16).putParameters("replicas", "3"));
+      var lost = "nbd+unix:///db?socket=" + cluster.nbdSocket("gateway-1");
+      var qemuIo = ExternalTool.named("qemu-io");
+      assertFails(Code.NOT_FOUND, () -> csi.attach(volume, "unknown"));
+      csi.attach(volume, "gateway-1");
+      qemuIo.run("-f", "raw", "-c", "write -P 0x41 0 4k", lost).expectSuccess();
+      assertFails(Code.FAILED_PRECONDITION, () -> csi.attach(volume, "gateway-2"));
+
+      cluster.signal("gateway-1", "STOP");
+      csi.detach(volume, "gateway-1");
+      csi.attach(volume, "gateway-2");
+      var device = csi.publish(volume, CsiClient.BLOCK);
+      try {
+        cluster.signal("gateway-1", "CONT");
+        assertThat(qemuIo.run("-f", "raw", "-c", "write -P 0x42 0 4k", lost).exit()).isNotZero();
+
+        cluster.kill("gateway-2");
+        try (var writer = qemuIo.start("-f", "raw", "-n", "-c", "write -P 0x43 4k 4k", device)) {
+          cluster.start("gateway-2");
+          assertThat(writer.awaitEnd()).as(writer::output).isZero();
+        }
+        csi.expand(volume, 32);
+        qemuIo
+            .run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", "-c", "read -P 0x43 4k 4k", "-c", "write 31M 4k", device)
+            .expectSuccess();
+      } finally {
+        csi.release(volume);
+      }
+      csi.detach(volume, "gateway-2");
+      csi.delete(volume);
+    }
+  }
+}

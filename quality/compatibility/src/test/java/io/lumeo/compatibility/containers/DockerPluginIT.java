@@ -1,0 +1,116 @@
+package io.lumeo.compatibility.containers;
+
+import org.junit.jupiter.api.AfterAll;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeAll;
+import io.lumeo.testing.ExternalTool;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.List;
+import io.lumeo.compatibility.LumeoUpProcess;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+
+/// The volume plug-in with a real Docker engine. Needs root.
+@Tag("plugins")
+class DockerPluginIT {
+  private static final String DRIVER = "lumeo-test-" + ProcessHandle.current().pid();
+  private static final Path SOCKET = Path.of("/run/docker/plugins", DRIVER + ".sock");
+
+  @TempDir private static Path scratch;
+  private static Path pool;
+  private static LumeoUpProcess server;
+  private static PluginProcess plugin;
+  private static ExternalTool.Background engine;
+
+  @BeforeAll
+  static void start() throws IOException {
+    pool = scratch.resolve("pool");
+    // The engine has its own mount namespace, and must see the plug-in's mounts there.
+    var mounts = Files.createDirectory(scratch.resolve("mounts"));
+    ExternalTool.named("mount").run("--types=tmpfs", "--make-shared", "tmpfs", mounts).expectSuccess();
+    server = LumeoUpProcess.in(pool);
+    plugin = new PluginProcess("docker-plugin", "--dir", pool, "--socket", SOCKET, "--mounts", mounts);
+    var config = Files.writeString(scratch.resolve("daemon.json"), "{}");
+    engine =
+        ExternalTool.of(ContainerEngines.isolated(scratch))
+            .start(
+                "dockerd", "--iptables=false", "--bridge=none", "--storage-driver=vfs", "--config-file=" + config,
+                "--data-root=" + scratch.resolve("docker"), "--exec-root=" + scratch.resolve("exec"),
+                "--pidfile=" + scratch.resolve("pid"), "--host=unix://" + scratch.resolve("docker.sock"))
+            .await(() -> docker("info").exit() == 0);
+    docker("load", "--input", BusyboxImage.build(scratch.resolve("image"))).expectSuccess();
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    engine.close();
+    plugin.close();
+    server.close();
+    Files.deleteIfExists(SOCKET);
+    ExternalTool.named("umount").run("--recursive", scratch.resolve("mounts")).expectSuccess();
+  }
+
+  private static ExternalTool.Result docker(Object... arguments) {
+    return ExternalTool.named("docker").with("DOCKER_HOST", "unix://" + scratch.resolve("docker.sock")).run(arguments);
+  }
+
+  private static ExternalTool.Result create(String name, String... options) {
+    var arguments = new ArrayList<>(List.of("volume", "create", "--driver", DRIVER, name));
+    Stream.of(options).forEach(option -> arguments.add("--opt=" + option));
+    return docker(arguments.toArray());
+  }
+
+  private static String shell(String volume, String script) {
+    return docker("run", "--rm", "--network=none", "-v", volume + ":/data", BusyboxImage.NAME, "sh", "-ec", script)
+        .expectSuccess()
+        .stdout();
+  }
+
+  @Test
+  void volumeIsClonedFromASnapshot() {
+    create("db", "size=400M", "fs=xfs").expectSuccess();
+    shell("db", "echo monday >/data/day");
+    server.run("snapshot", "create", "db", "monday").expectSuccess();
+    shell("db", "echo tuesday >/data/day");
+
+    create("test", "size=1G", "from=db@monday").expectSuccess();
+
+    assertThat(shell("test", "cat /data/day; dd if=/dev/zero of=/data/large bs=1M seek=900 count=1")).isEqualTo("monday\n");
+    assertThat(docker("volume", "ls", "--quiet").stdout().lines()).contains("db", "test").doesNotContain("vol0");
+    assertThat(PluginProcess.proxies(pool)).isEmpty();
+    docker("volume", "rm", "db", "test").expectSuccess();
+    assertThat(server.run("volume", "list").stdout()).doesNotContain("docker");
+  }
+
+  @Test
+  void volumeStaysMountedThroughACopyAndARestart() {
+    create("live", "size=64M").expectSuccess();
+    docker("run", "--detach", "--name=web", "--network=none", "-v", "live:/data", BusyboxImage.NAME).expectSuccess();
+    docker("cp", scratch.resolve("daemon.json"), "web:/data/copied").expectSuccess();
+    plugin.restart();
+    shell("live", "echo other >/data/other");
+
+    assertThat(docker("exec", "web", "ls", "/data").expectSuccess().stdout()).isEqualTo("copied\nother\n");
+    assertThat(scratch.resolve("mounts/live.mount/copied")).exists();
+    docker("rm", "--force", "web").expectSuccess();
+    assertThat(PluginProcess.proxies(pool)).isEmpty();
+    docker("volume", "rm", "live").expectSuccess();
+  }
+
+  @Test
+  void badOptionsAreExplainedAndCreateNothing() {
+    assertThat(create("bad", "size=10GB").stderr()).contains("invalid option 'size'", "write GiB");
+    assertThat(create("bad", "from=nothing").stderr()).contains("nothing does not exist");
+    assertThat(create("bad", "from=vol0", "size=1M").stderr()).contains("omit 'size'");
+    assertThat(create("bad", "fs=ntfs").stderr()).contains("use ext4 or xfs");
+    assertThat(create("bad", "tpyo=1").stderr()).contains("tpyo");
+    assertThat(create("vol0").stderr()).contains("already exists");
+    assertThat(server.run("volume", "list").stdout()).doesNotContain("bad");
+  }
+}
