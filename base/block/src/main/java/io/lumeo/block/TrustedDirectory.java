@@ -4,6 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.attribute.PosixFilePermission.GROUP_WRITE;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_WRITE;
 
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,6 +50,8 @@ public final class TrustedDirectory implements Closeable {
   public static final String READABLE = "rw-r--r--";
 
   private static final int STICKY = 01000;
+  private static final int FILE_TYPE = 0170000;
+  private static final int SOCKET = 0140000;
 
   /// The maximum number of links that Linux follows in one path.
   private static final int MAX_LINKS = 40;
@@ -152,6 +155,36 @@ public final class TrustedDirectory implements Closeable {
   /// Whether this process runs as root.
   public static boolean callerIsRoot() {
     return CALLER_AND_ROOT.getFirst().equals(CALLER_AND_ROOT.getLast());
+  }
+
+  /// Whether a user is the one that this process runs as, or root.
+  public static boolean isCallerOrRoot(UserPrincipal user) {
+    return CALLER_AND_ROOT.contains(user);
+  }
+
+  /// Sets the permissions of a Unix socket. A plain `chmod` would follow a link that another user
+  /// has put in its place.
+  ///
+  /// @param permissions in `ls` notation
+  /// @throws StorageException.Denied if the path is not a socket's only name
+  public static void setSocketPermissions(Path socket, String permissions) throws IOException {
+    var named = Files.readAttributes(socket, PosixFileAttributes.class, NOFOLLOW_LINKS);
+    int descriptor =
+        LinuxSyscalls.open(socket.toString(), LinuxSyscalls.O_PATH | LinuxSyscalls.O_CLOEXEC, 0);
+    if (descriptor < 0) {
+      throw replacedError(socket);
+    }
+    try {
+      var opened = Path.of("/proc/self/fd/" + descriptor);
+      requireSame(socket, named, Files.readAttributes(opened, PosixFileAttributes.class));
+      if (((int) Files.getAttribute(opened, "unix:mode") & FILE_TYPE) != SOCKET
+          || (int) Files.getAttribute(opened, "unix:nlink") > 1) {
+        throw replacedError(socket);
+      }
+      Files.setPosixFilePermissions(opened, PosixFilePermissions.fromString(permissions));
+    } finally {
+      LinuxSyscalls.close(descriptor);
+    }
   }
 
   /// The name of its owner, if that is neither the caller nor root.

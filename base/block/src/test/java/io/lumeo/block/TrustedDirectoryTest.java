@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests without other users, since changing a file's owner requires root.
@@ -35,6 +40,21 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
           .isInstanceOf(IllegalArgumentException.class);
     }
     assertThat(pool).isEmptyDirectory();
+  }
+
+  @Test
+  void socketPermissionsAreNotSetThroughALinkOrOnAFile() throws IOException {
+    var socket = pool.resolve("socket");
+    try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      listener.bind(UnixDomainSocketAddress.of(socket));
+    }
+    TrustedDirectory.setSocketPermissions(socket, "rw-rw-rw-");
+    for (var other : List.of(Files.createSymbolicLink(pool.resolve("link"), socket), secret)) {
+      assertThatThrownBy(() -> TrustedDirectory.setSocketPermissions(other, "rwxrwxrwx"))
+          .isInstanceOf(StorageException.Denied.class);
+    }
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
+        .isEqualTo("rw-rw-rw-");
   }
 
   @Test
