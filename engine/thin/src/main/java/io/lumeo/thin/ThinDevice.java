@@ -12,6 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,9 @@ public final class ThinDevice implements BlockDevice {
   private final BlockDevice data;
   private final DataBlockInitializer content;
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /// The value of [ThinDeviceState#updates] that is known to be committed; none at first.
+  private final AtomicLong committedUpdates = new AtomicLong(-1);
 
   /// The check applied to client writes.
   private final WriteCheck boundsCheck = this::requireInBounds;
@@ -283,6 +287,19 @@ public final class ThinDevice implements BlockDevice {
   public void flush() throws IOException {
     requireOpen();
     pool.commit();
+  }
+
+  /// Makes earlier writes and discards survive a crash of this process, though not of the machine.
+  /// Their data is with the operating system already, but new mappings are only in memory. Commits
+  /// if this device may have any, and otherwise returns at once.
+  ///
+  /// @throws IOException if the commit fails
+  public void commitMappings() throws IOException {
+    long updates = state.updates.get();
+    if (committedUpdates.get() < updates) {
+      flush();
+      committedUpdates.accumulateAndGet(updates, Math::max);
+    }
   }
 
   // Discarding and zeroing

@@ -46,6 +46,31 @@ class PoolCommitTest {
     }
   }
 
+  @Test
+  void commitMappingsCommitsOnlyAfterTheDeviceWasRemapped() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
+      var device = scenario.create(0, 8);
+      var otherHandle = scenario.device(0, 8);
+      device.commitMappings();
+
+      otherHandle.write(0, bytes(1, BLOCK));
+      device.write(0, bytes(2, 512)); // in place, but the block's mapping is not committed
+      device.commitMappings();
+      assertThat(dirtyBlocks(scenario)).isZero();
+
+      device.discard(0, BLOCK);
+      device.commitMappings();
+      assertThat(dirtyBlocks(scenario)).isZero();
+
+      device.write(0, bytes(3, BLOCK));
+      device.commitMappings();
+      scenario.create(1, 8).write(0, bytes(4, BLOCK));
+      device.write(0, bytes(5, BLOCK));
+      device.commitMappings();
+      assertThat(dirtyBlocks(scenario)).as("after an overwrite").isPositive();
+    }
+  }
+
   /// For example an OutOfMemoryError: the sealed changes are in no later commit, so none may report
   /// them durable.
   @Test

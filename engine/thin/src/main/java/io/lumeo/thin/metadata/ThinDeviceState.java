@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.ThinDevice.PendingShrink;
 import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinDeviceId;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ public final class ThinDeviceState {
   /// Whether the running transaction has modified this device. If so, its path in the top-level
   /// tree is unshared, and its entry there is stale.
   public boolean changed;
+
+  /// Counts the updates of this device, each before it becomes visible.
+  public final AtomicLong updates = new AtomicLong();
 
   /// The number of open handles. Guarded by the metadata lock.
   public int openCount;
