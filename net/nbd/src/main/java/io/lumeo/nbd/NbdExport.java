@@ -37,6 +37,13 @@ public interface NbdExport extends Closeable {
     return List.of();
   }
 
+  /// Returns this export for a client that outlives the server: a completed write must survive a
+  /// crash of the server's process even if it was not flushed, because the client does not send it
+  /// again. Closing the result closes this export.
+  default NbdExport forReconnectingClient() {
+    return this;
+  }
+
   /// Releases this connection's hold. The device is closed only if nothing else needs it.
   @Override
   void close() throws IOException;

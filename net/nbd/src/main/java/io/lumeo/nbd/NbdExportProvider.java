@@ -3,6 +3,7 @@ package io.lumeo.nbd;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /// Lists and opens the exports of an NBD server. Implementations must be thread-safe.
 public interface NbdExportProvider {
@@ -16,4 +17,16 @@ public interface NbdExportProvider {
   ///
   /// @throws StorageException.NotFound if the export does not exist
   NbdExport open(String name) throws IOException;
+
+  /// Opens an export for another user on a [shared
+  /// socket][io.lumeo.nbd.server.NbdServer.Builder#listenShared], if it was granted to that user or
+  /// group. Empty otherwise, whether or not it exists.
+  ///
+  /// @param user the client's effective user name, or its id if it has no name
+  /// @param group its effective group, in the same form
+  /// @throws IOException if a granted export cannot be opened
+  default Optional<NbdExport> openGranted(String name, String user, String group)
+      throws IOException {
+    return Optional.empty();
+  }
 }

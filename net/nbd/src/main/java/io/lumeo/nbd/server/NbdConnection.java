@@ -1,5 +1,6 @@
 package io.lumeo.nbd.server;
 
+import io.lumeo.nbd.NbdExport;
 import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -26,6 +27,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   private final SocketChannel channel;
   private final NbdConnectionLimiter<NbdConnection> limiter;
   private final NbdServer server;
+  private final NbdClientExports exports;
   private final NbdServerContext resources;
   private final long handshakeDeadlineNanos;
   private volatile @Nullable NbdRequestProcessor processor;
@@ -38,10 +40,12 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       SocketChannel channel,
       NbdConnectionLimiter<NbdConnection> limiter,
       NbdServer server,
+      NbdClientExports exports,
       NbdServerContext resources) {
     this.channel = channel;
     this.limiter = limiter;
     this.server = server;
+    this.exports = exports;
     this.resources = resources;
     this.handshakeDeadlineNanos = System.nanoTime() + resources.limits().handshake().toNanos();
   }
@@ -59,6 +63,12 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
   /// The client, once it has selected an export and until the connection ends.
   Optional<NbdServer.ConnectedClient> client() {
     return Optional.ofNullable(client);
+  }
+
+  /// Whether the client reconnects, and has had `export` open since it was smaller.
+  boolean isOutdatedClientOf(NbdExport export) {
+    return client().filter(open -> open.export().name().equals(export.name())).isPresent()
+        && exports.isOutdated(export.device().sizeBytes());
   }
 
   @Override
@@ -145,7 +155,7 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
       var session =
           NbdServerHandshake.run(
               channel,
-              server.exports(),
+              exports,
               resources.limits(),
               () -> draining,
               () -> limiter.markEstablished(this));

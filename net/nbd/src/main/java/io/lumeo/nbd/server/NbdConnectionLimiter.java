@@ -40,10 +40,18 @@ final class NbdConnectionLimiter<C> {
 
   /// Admits a connection, unless a limit is reached and none can be evicted.
   synchronized boolean admit(C connection, SocketAddress from) {
-    var source = source(from);
+    // Unix socket clients have no address, and these belong to the socket's owner.
+    return admit(connection, source(from), from instanceof InetSocketAddress);
+  }
+
+  /// Like [#admit], for another user on a shared Unix socket, who counts as one address.
+  synchronized boolean admitUser(C connection, String user) {
+    return admit(connection, user, true);
+  }
+
+  private boolean admit(C connection, String source, boolean isLimited) {
     boolean admitted;
-    // Unix socket clients have no address, and all belong to the socket's owner.
-    if (from instanceof InetSocketAddress && countFrom(source) >= limits.connectionsPerAddress()) {
+    if (isLimited && countFrom(source) >= limits.connectionsPerAddress()) {
       admitted = evictOldest(other -> source.equals(sources.get(other)));
     } else {
       admitted = sources.size() < limits.connections() || evictOldest(_ -> true);

@@ -1,6 +1,7 @@
 package io.lumeo.nbd.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -16,30 +17,39 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
+import jdk.net.ExtendedSocketOptions;
+import jdk.net.UnixDomainPrincipal;
+import org.jspecify.annotations.Nullable;
 
 /// A listening socket of the NBD server, with its accept thread.
 final class NbdListener {
   private static final int BACKLOG = 128;
-  private static final Set<PosixFilePermission> OWNER_ONLY =
-      PosixFilePermissions.fromString("rw-------");
+  private static final String EVERYONE = "rw-rw-rw-";
+  private static final Path USER_ID_MAP = Path.of("/proc/self/uid_map");
   private static final long RETRY_DELAY_NANOS = Duration.ofMillis(100).toNanos();
   private static final System.Logger LOG = System.getLogger(NbdListener.class.getName());
 
   private final ServerSocketChannel channel;
   private final SocketAddress address;
 
-  private NbdListener(ServerSocketChannel channel) throws IOException {
+  /// Whether every user can connect, so that each client's credentials must be checked.
+  private final boolean isShared;
+
+  /// Takes over an accepted connection.
+  interface Acceptor {
+    /// @param otherUser null for a client that may use all exports
+    void accept(SocketChannel channel, SocketAddress from, @Nullable UnixDomainPrincipal otherUser);
+  }
+
+  private NbdListener(ServerSocketChannel channel, boolean isShared) throws IOException {
+    this.isShared = isShared;
     this.channel = channel;
     this.address = channel.getLocalAddress();
   }
 
-  static NbdListener open(SocketAddress address) throws IOException {
+  static NbdListener open(SocketAddress address, boolean shared) throws IOException {
     boolean unix = address instanceof UnixDomainSocketAddress;
     var channel =
         unix ? ServerSocketChannel.open(StandardProtocolFamily.UNIX) : ServerSocketChannel.open();
@@ -50,11 +60,14 @@ final class NbdListener {
         channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
       }
       channel.bind(address, BACKLOG);
+      boolean isShared = shared && canIdentifyUsers();
       if (address instanceof UnixDomainSocketAddress unixAddress) {
-        // Write access to the socket grants access to the disks, so do not rely on the umask.
-        Files.setPosixFilePermissions(unixAddress.getPath(), OWNER_ONLY);
+        // Write access to an unshared socket grants access to the disks, so do not rely on the
+        // umask.
+        TrustedDirectory.setSocketPermissions(
+            unixAddress.getPath(), isShared ? EVERYONE : TrustedDirectory.PRIVATE);
       }
-      return new NbdListener(channel);
+      return new NbdListener(channel, isShared);
     } catch (IOException | RuntimeException e) {
       channel.close();
       if (e instanceof StorageException known) {
@@ -75,7 +88,7 @@ final class NbdListener {
     return SocketAddressFormatter.format(address);
   }
 
-  void start(BiConsumer<SocketChannel, SocketAddress> accept) {
+  void start(Acceptor accept) {
     Thread.ofPlatform().daemon().name("nbd-listen " + text()).start(() -> run(accept));
   }
 
@@ -93,11 +106,10 @@ final class NbdListener {
     }
   }
 
-  private void run(BiConsumer<SocketChannel, SocketAddress> accept) {
+  private void run(Acceptor accept) {
     while (channel.isOpen()) {
       try {
-        var client = channel.accept();
-        accept.accept(client, client.getRemoteAddress());
+        handOver(channel.accept(), accept);
       } catch (ClosedChannelException _) {
         return; // the server is stopping
       } catch (IOException | RuntimeException | Error e) {
@@ -106,6 +118,23 @@ final class NbdListener {
         LockSupport.parkNanos(RETRY_DELAY_NANOS);
       }
     }
+  }
+
+  private void handOver(SocketChannel client, Acceptor acceptor) throws IOException {
+    try {
+      var peer = isShared ? client.getOption(ExtendedSocketOptions.SO_PEERCRED) : null;
+      boolean isOwner = peer == null || TrustedDirectory.isCallerOrRoot(peer.user());
+      acceptor.accept(client, client.getRemoteAddress(), isOwner ? null : peer);
+    } catch (IOException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  /// In a user namespace, all users that it does not map appear as the same one.
+  private static boolean canIdentifyUsers() throws IOException {
+    return Files.isReadable(USER_ID_MAP)
+        && Files.readString(USER_ID_MAP).matches("\\s*0\\s+0\\s+4294967295\\s*");
   }
 
   /// Removes the socket file of a dead server. A socket that accepts connections is in use.

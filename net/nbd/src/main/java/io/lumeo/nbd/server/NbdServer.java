@@ -15,6 +15,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import jdk.net.UnixDomainPrincipal;
+import org.jspecify.annotations.Nullable;
 
 /// Serves block devices to NBD clients, over TCP and Unix sockets.
 ///
@@ -66,6 +69,7 @@ public final class NbdServer implements Closeable {
   public static final class Builder {
     private final NbdExportProvider exports;
     private final List<SocketAddress> addresses = new ArrayList<>();
+    private final Set<SocketAddress> shared = new HashSet<>();
     private NbdLimits limits = NbdLimits.DEFAULT;
     private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
     private ElasticThreadPool readers = NbdServerContext.unlimitedReaders();
@@ -86,6 +90,14 @@ public final class NbdServer implements Closeable {
     public Builder listen(UnixDomainSocketAddress address) {
       addresses.add(address);
       return this;
+    }
+
+    /// Like [#listen(UnixDomainSocketAddress)], but other users can connect too, and open what
+    /// [NbdExportProvider#openGranted] gives them. In a user namespace, which hides who they are,
+    /// they cannot connect.
+    public Builder listenShared(UnixDomainSocketAddress address) {
+      shared.add(address);
+      return listen(address);
     }
 
     /// Sets the limits; the default is [NbdLimits#DEFAULT].
@@ -120,7 +132,7 @@ public final class NbdServer implements Closeable {
           new NbdServer(exports, NbdServerContext.create(limits, allocator, readers, clock));
       try {
         for (var address : addresses) {
-          server.listeners.add(NbdListener.open(address));
+          server.listeners.add(NbdListener.open(address, shared.contains(address)));
         }
       } catch (IOException | RuntimeException e) {
         server.close();
@@ -208,21 +220,39 @@ public final class NbdServer implements Closeable {
     return exports;
   }
 
+  /// Implements [io.lumeo.nbd.NbdExportPrefix#REFRESH]. Requests in flight complete first, so none
+  /// can overwrite what a client sends after reconnecting.
+  void disconnectOutdatedClients(NbdExport export) {
+    for (var connection : connections) {
+      if (connection.isOutdatedClientOf(export)) {
+        connection.rejectNewRequests(true);
+        connection.drain(resources.limits().shutdown());
+      }
+    }
+  }
+
   NbdExportCounters counters(String exportName) {
     return counters.computeIfAbsent(exportName, _ -> new NbdExportCounters());
   }
 
   private void serve(NbdListener listener) {
     var limiter = new NbdConnectionLimiter<NbdConnection>(resources.limits(), this::evict);
-    listener.start((channel, from) -> accept(limiter, channel, from));
+    listener.start((channel, from, otherUser) -> accept(limiter, channel, from, otherUser));
   }
 
   private void accept(
-      NbdConnectionLimiter<NbdConnection> limiter, SocketChannel channel, SocketAddress from) {
+      NbdConnectionLimiter<NbdConnection> limiter,
+      SocketChannel channel,
+      SocketAddress from,
+      @Nullable UnixDomainPrincipal otherUser) {
     accepted.increment();
-    var connection = new NbdConnection(channel, limiter, this, resources);
+    var connection =
+        new NbdConnection(channel, limiter, this, new NbdClientExports(this, otherUser), resources);
     synchronized (connections) {
-      if (closed || !limiter.admit(connection, from)) {
+      if (closed
+          || !(otherUser == null
+              ? limiter.admit(connection, from)
+              : limiter.admitUser(connection, otherUser.user().getName()))) {
         refused.increment();
         connection.closeChannel();
         return;

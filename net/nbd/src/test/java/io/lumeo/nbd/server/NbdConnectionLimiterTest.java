@@ -37,6 +37,16 @@ class NbdConnectionLimiterTest {
   }
 
   @Test
+  void anotherUserOfASharedSocketCountsAsOneAddress() {
+    for (int i = 1; i <= 2; i++) {
+      limiter.admitUser(i, "mallory");
+      limiter.markEstablished(i);
+    }
+    assertThat(limiter.admitUser(3, "mallory")).isFalse();
+    assertThat(limiter.admitUser(4, "qemu")).isTrue();
+  }
+
+  @Test
   void oneIpv6NetworkCannotTakeAllSlots() {
     for (int i = 1; i <= 2; i++) {
       admit(i, "2001:db8::" + i);

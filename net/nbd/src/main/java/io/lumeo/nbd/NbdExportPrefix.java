@@ -1,0 +1,15 @@
+package io.lumeo.nbd;
+
+/// The prefixes of an export name that every Lumeo server understands. A client cannot say these
+/// things in the protocol, and QEMU and the kernel can set nothing but the name.
+public final class NbdExportPrefix {
+  /// For a client that reconnects after losing its connection, and then assumes that all its
+  /// completed writes are still there. See [NbdExport#forReconnectingClient].
+  public static final String RECONNECT = "reconnect/";
+
+  /// Also disconnects the [#RECONNECT] clients that opened the export when it was smaller. NBD
+  /// tells the size only in the handshake.
+  public static final String REFRESH = "refresh/";
+
+  private NbdExportPrefix() {}
+}

@@ -1,0 +1,67 @@
+package io.lumeo.nbd.server;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.NbdExportProvider;
+import java.io.IOException;
+import java.util.List;
+import jdk.net.UnixDomainPrincipal;
+import org.jspecify.annotations.Nullable;
+
+/// The exports as one connection sees them: restricted to its user's grants, and with the names of
+/// [NbdExportPrefix].
+final class NbdClientExports implements NbdExportProvider {
+  private final NbdServer server;
+  private final @Nullable UnixDomainPrincipal otherUser;
+
+  /// The size of the last export opened, if its client reconnects.
+  private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
+
+  /// @param otherUser null for a client that may use all exports
+  NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
+    this.server = server;
+    this.otherUser = otherUser;
+  }
+
+  @Override
+  public List<NbdExportInfo> list() throws IOException {
+    return otherUser == null ? server.exports().list() : List.of();
+  }
+
+  @Override
+  public NbdExport open(String name) throws IOException {
+    if (name.startsWith(NbdExportPrefix.RECONNECT)) {
+      var export = openPermitted(name.substring(NbdExportPrefix.RECONNECT.length()));
+      reconnectingSizeBytes = export.device().sizeBytes();
+      return export.forReconnectingClient();
+    }
+    boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
+    var export = openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0));
+    reconnectingSizeBytes = Long.MAX_VALUE;
+    if (refreshes) {
+      server.disconnectOutdatedClients(export);
+    }
+    return export;
+  }
+
+  /// Whether the client reconnects, and was told a size below `sizeBytes`.
+  boolean isOutdated(long sizeBytes) {
+    return reconnectingSizeBytes < sizeBytes;
+  }
+
+  private NbdExport openPermitted(String name) throws IOException {
+    if (otherUser == null) {
+      return server.exports().open(name);
+    }
+    var user = otherUser.user().getName();
+    return server
+        .exports()
+        .openGranted(name, user, otherUser.group().getName())
+        .orElseThrow(() ->
+            new StorageException.Denied(
+                "user %s has no access to '%s'; grant that volume to the user"
+                    .formatted(user, name)));
+  }
+}

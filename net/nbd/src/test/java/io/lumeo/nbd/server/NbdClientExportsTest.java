@@ -1,0 +1,60 @@
+package io.lumeo.nbd.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.TestExports;
+import io.lumeo.nbd.client.NbdClient;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.util.List;
+import jdk.net.UnixDomainPrincipal;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests the prefixes of export names, and the exports of other users.
+class NbdClientExportsTest {
+  @TempDir Path directory;
+
+  @Test
+  void refreshDisconnectsOnlyReconnectingClientsWithAnOutdatedSize() throws IOException {
+    var disk = new MemoryDevice(4096);
+    var exports = TestExports.of("disk", disk).with("other", new MemoryDevice(4096));
+    var socket = UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
+    try (var _ = NbdServer.builder(exports).listenShared(socket).start();
+        var outdated = NbdClient.connect(socket, "reconnect/disk");
+        var plain = NbdClient.connect(socket, "disk");
+        var other = NbdClient.connect(socket, "reconnect/other")) {
+      outdated.flush(); // the server has finished the handshake
+      disk.extend(8192);
+      try (var current = NbdClient.connect(socket, "reconnect/disk");
+          var refresh = NbdClient.connect(socket, "refresh/disk")) {
+        assertThat(refresh.sizeBytes()).isEqualTo(8192);
+        assertThatThrownBy(outdated::flush).isInstanceOf(IOException.class);
+        for (var connected : List.of(plain, other, current)) {
+          connected.flush();
+        }
+      }
+    }
+  }
+
+  @Test
+  void anotherUserGetsNothingWithoutAGrant() throws IOException {
+    var owner = Files.readAttributes(directory, PosixFileAttributes.class);
+    try (var server = NbdServerFixture.ofMemory()) {
+      var exports =
+          new NbdClientExports(
+              server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
+      assertThat(exports.list()).isEmpty();
+      for (var name : List.of("disk", "reconnect/disk", "refresh/disk", "missing", "")) {
+        assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
+      }
+      assertThat(server.exports.openedCount()).isZero();
+    }
+  }
+}
