@@ -61,6 +61,8 @@ public final class VolumeTags {
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
 
+  private static final String GRANT_USER = "lumeo.grant-user=";
+  private static final String GRANT_GROUP = "lumeo.grant-group=";
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
   private VolumeTags() {}
@@ -169,6 +171,21 @@ public final class VolumeTags {
   /// The installation that created the volume, unless it is the given one.
   public static Optional<String> foreignInstallation(String installation, Collection<String> tags) {
     return valueOf(INSTALLATION, tags).filter(creator -> !creator.equals(installation));
+  }
+
+  /// The tag that lets a local user open the volume over NBD.
+  public static String grantToUser(String user) {
+    return GRANT_USER + user;
+  }
+
+  /// The tag that lets a local group open the volume over NBD.
+  public static String grantToGroup(String group) {
+    return GRANT_GROUP + group;
+  }
+
+  /// Whether the volume is granted to this user or this group.
+  public static boolean isGranted(Collection<String> tags, String user, String group) {
+    return tags.contains(grantToUser(user)) || tags.contains(grantToGroup(group));
   }
 
   /// The tag of a hold, which prevents policies from deleting the volume.
@@ -387,8 +404,8 @@ public final class VolumeTags {
     return tag.startsWith("lumeo.");
   }
 
-  /// Formats tags for listings: user tags, then the policy and holds. Other internal tags are
-  /// omitted.
+  /// Formats tags for listings: user tags and grants, then the policy and holds. Other internal
+  /// tags are omitted.
   public static List<String> forDisplay(Collection<String> tags) {
     if (tags.isEmpty()) {
       return List.of();
@@ -398,6 +415,12 @@ public final class VolumeTags {
     for (var tag : tags) {
       if (!isInternal(tag)) {
         shown.add(tag);
+      }
+      if (tag.startsWith(GRANT_USER)) {
+        shown.add("granted to user " + tag.substring(GRANT_USER.length()));
+      }
+      if (tag.startsWith(GRANT_GROUP)) {
+        shown.add("granted to group " + tag.substring(GRANT_GROUP.length()));
       }
       if (tag.startsWith(HOLD)) {
         holds.add("held by " + tag.substring(HOLD.length()));
