@@ -8,9 +8,11 @@ import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.storage.naming.NbdExportNameResolver;
 import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
@@ -43,6 +45,21 @@ public final class GatewayNbdExports implements NbdExportProvider {
       throw new StorageException.NotFound("volume '" + name + "' does not exist");
     }
     return new VolumeExport(attach(name).honoringAsyncWal());
+  }
+
+  /// Checks the grant before attaching, which takes the lease, and attaches by uuid, because the
+  /// name may pass to another volume in between.
+  @Override
+  public Optional<NbdExport> openGranted(String name, String user, String group)
+      throws IOException {
+    for (var volume : GatewayFutures.await(gateway.listCurrent())) {
+      if (!volume.snapshot()
+          && volume.name().equals(name)
+          && VolumeTags.isGranted(volume.tags(), user, group)) {
+        return Optional.of(open(volume.uuid()));
+      }
+    }
+    return Optional.empty();
   }
 
   /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that

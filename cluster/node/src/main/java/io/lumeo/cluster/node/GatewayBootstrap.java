@@ -94,7 +94,7 @@ final class GatewayBootstrap implements NodeHealthReporter {
     checkSocketPath(role.nbdSocket());
     var server =
         NbdServer.builder(new GatewayNbdExports(gateway))
-            .listen(UnixDomainSocketAddress.of(role.nbdSocket()));
+            .listenShared(UnixDomainSocketAddress.of(role.nbdSocket()));
     var tcp = role.nbdAddress();
     return (tcp == null ? server : server.listen(tcp)).start();
   }
