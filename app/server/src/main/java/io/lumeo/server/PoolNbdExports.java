@@ -12,6 +12,7 @@ import io.lumeo.server.cluster.ChangedBlocksMetadataContext;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
+import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinDeviceId;
 import io.lumeo.thin.volume.ThinVolume;
 import io.lumeo.thin.volume.ThinVolumeManager;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +61,24 @@ public final class PoolNbdExports implements NbdExportProvider {
   /// volume.
   @Override
   public NbdExport open(String name) throws IOException {
-    var volume = find(name);
+    return open(find(name));
+  }
+
+  @Override
+  public Optional<NbdExport> openGranted(String name, String user, String group)
+      throws IOException {
+    ThinVolume volume;
+    try {
+      volume = volumes.get(name);
+    } catch (StorageException.NotFound | StorageException.InvalidArgument _) {
+      return Optional.empty(); // the client must not learn which volumes exist
+    }
+    return isListed(volume) && VolumeTags.isGranted(volume.tags(), user, group)
+        ? Optional.of(open(volume))
+        : Optional.empty();
+  }
+
+  private NbdExport open(ThinVolume volume) throws IOException {
     enter(volume);
     try {
       // Read again after entering: until then it could still be moved to the trash.
@@ -215,6 +234,13 @@ public final class PoolNbdExports implements NbdExportProvider {
       return context.startsWith(ChangedBlocksMetadataContext.NAMESPACE)
           ? owner.changes(name, context.substring(ChangedBlocksMetadataContext.NAMESPACE.length()))
           : null;
+    }
+
+    @Override
+    public NbdExport forReconnectingClient() {
+      return device instanceof ThinDevice thin
+          ? new VolumeExport(owner, id, name, new MappingCommittingDevice(thin), description)
+          : this;
     }
 
     /// Snapshots only: a volume changes while it is read.

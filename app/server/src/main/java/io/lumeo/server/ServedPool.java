@@ -118,7 +118,7 @@ public final class ServedPool implements Closeable {
   private NbdServer startNbd() throws IOException {
     var builder = NbdServer.builder(exports);
     if (options.nbd().socket() != null) {
-      builder.listen(UnixDomainSocketAddress.of(options.nbd().socket()));
+      builder.listenShared(UnixDomainSocketAddress.of(options.nbd().socket()));
     }
     if (options.nbd().address() != null) {
       builder.listen(options.nbd().address());
@@ -308,7 +308,7 @@ public final class ServedPool implements Closeable {
     closing = true;
     try (volumes;
         reclaimer) {
-      nbd.close();
+      nbd.closeForRestart();
     }
   }
 }
