@@ -72,10 +72,10 @@ export function commandOn(system: Pick<System, 'location' | 'commandOptions'>, l
   return isDirectory(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
 }
 
-/** QEMU's option for a volume, as `lumeo volume export` prints it. A guest of a cluster waits for another gateway. */
-export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOnly'>, system: Pick<System, 'capabilities'>): string {
-  const failsOver = endpoint.startsWith('nbd') && system.capabilities.includes('nodes');
-  const file = `file=${endpoint.replaceAll(',', ',,')}${failsOver ? ',file.reconnect-delay=600' : ''}`;
+/** QEMU's option for a volume, as `lumeo volume export` prints it. A guest waits for an NBD server to return. */
+export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOnly'>): string {
+  const address = endpoint.replace(/^nbd[^:]*:\/\/[^/]*\//, '$&reconnect/');
+  const file = `file=${address.replaceAll(',', ',,')}${endpoint.startsWith('nbd') ? ',file.reconnect-delay=600' : ''}`;
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }
 

@@ -16,13 +16,12 @@ test('a command names the configuration that gives a system its name', () => {
 });
 
 test("QEMU's option is that of 'lumeo volume export'", () => {
-  const cluster = { capabilities: ['nodes'] };
-  expect(driveOf('nbd://a/db', { isReadOnly: false }, cluster)).toBe(
-    '-drive file=nbd://a/db,file.reconnect-delay=600,format=raw,if=virtio,discard=unmap',
+  expect(driveOf('nbd://a/db', { isReadOnly: false })).toBe(
+    '-drive file=nbd://a/reconnect/db,file.reconnect-delay=600,format=raw,if=virtio,discard=unmap',
   );
-  expect(driveOf('rbd:rbd/a,b@monday', { isReadOnly: true }, cluster)).toBe('-drive file=rbd:rbd/a,,b@monday,format=raw,if=virtio,readonly=on');
-  expect(driveOf('nbd+unix:///db?socket=/s', { isReadOnly: false }, { capabilities: [] })).toBe(
-    "-drive 'file=nbd+unix:///db?socket=/s,format=raw,if=virtio,discard=unmap'",
+  expect(driveOf('rbd:rbd/a,b@monday', { isReadOnly: true })).toBe('-drive file=rbd:rbd/a,,b@monday,format=raw,if=virtio,readonly=on');
+  expect(driveOf('nbd+unix:///db?socket=/s', { isReadOnly: false })).toBe(
+    "-drive 'file=nbd+unix:///reconnect/db?socket=/s,file.reconnect-delay=600,format=raw,if=virtio,discard=unmap'",
   );
 });
 

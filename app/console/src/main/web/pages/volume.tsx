@@ -183,7 +183,7 @@ function Access({ volume, system }: Of & { system: System }) {
         </Fact>
         {endpoint && (
           <Fact name="QEMU">
-            <Command text={driveOf(endpoint, volume, system)} />
+            <Command text={driveOf(endpoint, volume)} />
           </Fact>
         )}
         {isDirectory(system) && (

@@ -73,8 +73,9 @@ class UpIT {
       var socket = scratch.toRealPath().resolve("lumeo-data/nbd.sock");
       assertThat(LumeoProcess.runIn(scratch, "volume", "export", "vol0").output())
           .startsWith("nbd+unix:///vol0?socket=" + socket + "\n")
-          .contains("-drive 'file=nbd+unix:///vol0?socket=" + socket + ",format=raw")
-          .contains("<source protocol='nbd' name='vol0'>")
+          .contains(
+              "-drive 'file=nbd+unix:///reconnect/vol0?socket=" + socket + ",file.reconnect-delay=")
+          .contains("<source protocol='nbd' name='reconnect/vol0'>")
           .contains("<host transport='unix' socket='" + socket + "'/>");
       assertThat(up.signal("TERM")).isZero();
     }

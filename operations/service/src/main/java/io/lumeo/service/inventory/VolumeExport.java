@@ -1,9 +1,9 @@
 package io.lumeo.service.inventory;
 
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.RbdAddress;
@@ -23,7 +23,7 @@ import java.util.Objects;
 public record VolumeExport(String address, boolean readOnly, String qemu, String libvirt) {
   private static final String SOCKET = "socket=";
 
-  /// How long a guest's requests wait for another gateway. Without it they fail at once. The
+  /// How long a guest's requests wait for a server to return. Without it they fail at once. The
   /// console's `driveOf` writes the same `-drive`.
   private static final int RECONNECT_SECONDS = 600;
 
@@ -36,28 +36,21 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
     if (address == null) {
       throw unreachable(target, names, volume, location);
     }
-    boolean failsOver =
-        address.startsWith("nbd")
-            && names
-                .inventory()
-                .pool(volume.pool())
-                .filter(pool -> pool.capabilities().contains(StorageCapability.NODES))
-                .isPresent();
-    return of(address, volume.readOnly(), failsOver);
+    return of(address, volume.readOnly());
   }
 
-  /// @param failsOver whether another server takes the address over when its own fails
-  static VolumeExport of(String address, boolean readOnly, boolean failsOver) {
+  static VolumeExport of(String address, boolean readOnly) {
+    var file = address.replaceFirst("^nbd[^:]*://[^/]*/", "$0" + NbdExportPrefix.RECONNECT);
     var drive =
         "file=%s,%sformat=raw,if=virtio,"
             .formatted(
-                address.replace(",", ",,"),
-                failsOver ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
+                file.replace(",", ",,"),
+                isNbd(address) ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
     return new VolumeExport(
         address,
         readOnly,
         drive + (readOnly ? "readonly=on" : "discard=unmap"),
-        disk(address, readOnly, failsOver));
+        disk(file, readOnly));
   }
 
   public List<String> lines() {
@@ -91,21 +84,28 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
         "%s is not currently exported%s".formatted(name, remedy));
   }
 
-  private static String disk(String address, boolean readOnly, boolean failsOver) {
+  private static boolean isNbd(String address) {
+    return address.startsWith("nbd");
+  }
+
+  /// The error policy pauses the guest if the server stays away, or if libvirt is older than 9.2
+  /// and ignores `reconnect`.
+  private static String disk(String address, boolean readOnly) {
     boolean isDevice = address.startsWith("/");
     return """
     <disk type='%s' device='disk'>
-      <driver name='qemu' type='raw' discard='unmap'/>
+      <driver name='qemu' type='raw' discard='unmap'%s/>
     %s  <target dev='vdb' bus='virtio'/>
     %s</disk>\
     """
         .formatted(
             isDevice ? "block" : "network",
+            isNbd(address) ? " error_policy='stop'" : "",
             (isDevice
                     ? "<source dev='%s'/>".formatted(xml(address))
                     : RbdAddress.parse(address)
                         .map(VolumeExport::source)
-                        .orElseGet(() -> source(URI.create(address), failsOver)))
+                        .orElseGet(() -> source(URI.create(address))))
                 .indent(2),
             readOnly ? "  <readonly/>\n" : "");
   }
@@ -131,7 +131,7 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
         .formatted(xml(address.image()), inner.toString().indent(2));
   }
 
-  private static String source(URI uri, boolean failsOver) {
+  private static String source(URI uri) {
     var query = Objects.requireNonNullElse(uri.getQuery(), "");
     var host =
         query.startsWith(SOCKET)
@@ -142,11 +142,11 @@ public record VolumeExport(String address, boolean readOnly, String qemu, String
                     uri.getPort() < 0 ? "" : " port='%d'".formatted(uri.getPort()));
     return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n%s</source>"
         .formatted(
-            uri.getScheme().startsWith("nbd") ? "nbd" : xml(uri.getScheme()),
+            isNbd(uri.getScheme()) ? "nbd" : xml(uri.getScheme()),
             xml(uri.getPath().substring(1)),
             uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
             host,
-            failsOver ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
+            isNbd(uri.getScheme()) ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
   }
 
   private static String xml(String text) {

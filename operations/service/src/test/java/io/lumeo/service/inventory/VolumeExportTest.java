@@ -15,8 +15,8 @@ class VolumeExportTest {
       textBlock =
           """
           /dev/vg/home                            | <source dev='/dev/vg/home'/>
-          nbd+unix:///a%2Bb?socket=/my%20pool/nbd | name='a+b'> <host transport='unix' socket='/my pool/nbd'/>
-          nbd://192.0.2.1:10809/db                | name='db'> <host name='192.0.2.1' port='10809'/>
+          nbd+unix:///a%2Bb?socket=/my%20pool/nbd | name='reconnect/a+b'> <host transport='unix' socket='/my pool/nbd'/>
+          nbd://192.0.2.1:10809/db                | name='reconnect/db'> <host name='192.0.2.1' port='10809'/>
           nbd://[2001:db8::1]:10809/db            | <host name='2001:db8::1' port='10809'/>
           iscsi://rack.example/target/0           | protocol='iscsi' name='target/0'> <host name='rack.example'/>
           rbd:rbd/db                              | <source protocol='rbd' name='rbd/db'> </source>
@@ -24,14 +24,13 @@ class VolumeExportTest {
           rbd:rbd/db:keyring=/etc/key             | <auth username='admin'>
           """)
   void libvirtXmlContainsTheAddress(String address, String source) {
-    assertThat(VolumeExport.of(address, false, false).libvirt().replaceAll("\\s+", " "))
-        .contains(source);
+    assertThat(VolumeExport.of(address, false).libvirt().replaceAll("\\s+", " ")).contains(source);
   }
 
   @Test
   void aSnapshotOfAnImageIsReadAsTheConfiguredUser() {
     var address = "rbd:rbd/a,b@monday:conf=/etc/big.conf:id=lumeo:keyring=/etc/key";
-    var export = VolumeExport.of(address, true, false);
+    var export = VolumeExport.of(address, true);
     assertThat(export.qemu())
         .isEqualTo(
             "file=rbd:rbd/a,,b@monday:conf=/etc/big.conf:id=lumeo:keyring=/etc/key,format=raw,if=virtio,readonly=on");
