@@ -94,6 +94,16 @@ policies:
         name: home
     schedule: "@daily"               # default retention: 7 daily, 4 weekly, 12 monthly
 
+  - id: web                          # the disks of a virtual machine
+    volumes:
+      - host: images
+        name: web-*
+    schedule: "@daily"
+    domain:                          # frozen through its guest agent while the snapshots are taken
+      name: web
+      uri: qemu:///system
+      deadline: 30s
+
   - id: root                         # not a thin volume, so each snapshot has a store that can overflow
     volumes:
       - host: this-host

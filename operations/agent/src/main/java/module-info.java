@@ -14,6 +14,7 @@ module io.lumeo.agent {
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
   requires java.sql;
+  requires java.xml;
   requires io.lumeo.http;
   requires jdk.unsupported;
   requires static transitive org.jspecify;
@@ -24,5 +25,6 @@ module io.lumeo.agent {
   exports io.lumeo.agent.change;
   exports io.lumeo.agent.process;
   exports io.lumeo.agent.forecast;
+  exports io.lumeo.agent.libvirt;
   exports io.lumeo.agent.migration;
 }

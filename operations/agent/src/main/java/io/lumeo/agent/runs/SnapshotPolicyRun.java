@@ -3,8 +3,12 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.change.AuditIntent;
 import io.lumeo.agent.change.JobActionResult;
+import io.lumeo.agent.libvirt.GuestFreeze;
+import io.lumeo.agent.libvirt.LibvirtDomain;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.PolicyRunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
@@ -14,6 +18,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,6 +37,9 @@ final class SnapshotPolicyRun {
   private final PolicyRunKey key;
   private final JobRunReport report = new JobRunReport();
   private final List<PlannedSnapshot> wanted = new ArrayList<>();
+
+  /// The snapshots that this run may have created.
+  private final List<String> ownNames = new ArrayList<>();
 
   /// A snapshot that is to be made.
   ///
@@ -93,7 +101,7 @@ final class SnapshotPolicyRun {
     } else if (context.isDry()) {
       create(isAtomic);
     } else if (!wanted.isEmpty()) {
-      createBetweenHooks(isAtomic);
+      createBetweenHooks(isAtomic, current);
     }
     return report;
   }
@@ -155,19 +163,82 @@ final class SnapshotPolicyRun {
     }
   }
 
-  private void createBetweenHooks(boolean isAtomic) throws IOException, InterruptedException {
+  private void createBetweenHooks(boolean isAtomic, Inventory inventory)
+      throws IOException, InterruptedException {
     var hooks = new SnapshotHookRunner(context, policy, key.scheduledAt());
     try {
       var failure = hooks.before();
-      if (failure.isEmpty()) {
-        create(isAtomic);
-      } else {
+      var domain = policy.settings().domain();
+      if (failure.isPresent()) {
         report.add("before", failure.get());
+      } else if (domain.isPresent()) {
+        createInDomain(domain.get(), isAtomic, inventory);
+      } else {
+        create(isAtomic);
       }
     } finally {
       // Even an interrupted agent resumes a database that it paused.
       try (var _ = DeferredInterrupt.begin()) {
         hooks.after().ifPresent(failure -> report.add("after", failure));
+      }
+    }
+  }
+
+  /// A domain that is shut off needs no freeze. One that cannot be frozen gets no snapshots.
+  private void createInDomain(DomainSettings settings, boolean isAtomic, Inventory inventory)
+      throws IOException, InterruptedException {
+    var domain = new LibvirtDomain(context.host().commands(), settings.uri(), settings.name());
+    try {
+      reportUnselected(domain, inventory);
+      if (domain.state() == LibvirtDomain.State.SHUT_OFF) {
+        create(isAtomic);
+      } else {
+        createFrozen(domain, settings.deadline(), isAtomic);
+      }
+    } catch (StorageSystemException failure) {
+      report.add("domain", new JobActionResult.Failed(failure));
+    }
+  }
+
+  /// A disk that was added to the domain must not stay unprotected unnoticed.
+  private void reportUnselected(LibvirtDomain domain, Inventory inventory)
+      throws StorageSystemException {
+    var settings = policy.settings();
+    var known = new ArrayList<>(policy.volumes(context.name(), inventory));
+    known.addAll(VolumeSelection.selected(context.name(), inventory, settings.except(), List.of()));
+    for (var disk : domain.disks()) {
+      for (var volume : inventory.volumes()) {
+        if (disk.isOn(inventory, volume) && !known.contains(volume)) {
+          var message =
+              "it is disk %s of domain %s, but policy %s does not select it; add it to 'volumes' or 'except'"
+                  .formatted(disk.target(), domain.name(), policy.id());
+          report.add(inventory.nameOf(volume), new JobActionResult.Failed(message, false));
+        }
+      }
+    }
+  }
+
+  /// Snapshots are kept only if the guest is known to have been frozen throughout.
+  private void createFrozen(LibvirtDomain domain, Duration deadline, boolean isAtomic)
+      throws IOException, InterruptedException {
+    var recorder = context.state().recorder();
+    var intent = context.intent(policy.actor(), "hook.freeze", policy.id());
+    var pending = recorder.recordIntent(intent, "freeze domain " + domain.name());
+    var freeze = GuestFreeze.start(domain, deadline);
+    try {
+      if (freeze.awaitFrozen()) {
+        create(isAtomic);
+      }
+    } finally {
+      var error = freeze.thaw();
+      try (var _ = DeferredInterrupt.begin()) {
+        if (error.isPresent()) {
+          report.add("domain", new JobActionResult.Failed(error.get(), false));
+          rollBack(error.get());
+        }
+        var result = error.isEmpty() ? AuditResult.DONE : AuditResult.FAILED;
+        var message = error.orElse("domain %s was frozen and thawed".formatted(domain.name()));
+        pending.end(List.of(recorder.line(intent, result, message)));
       }
     }
   }
@@ -195,29 +266,35 @@ final class SnapshotPolicyRun {
     var intent = JsonRecordMapper.with(intent("snapshot.create", first.volume), "targets", uuids);
     var change =
         new Change.CreateSnapshots(wanted.stream().map(one -> inGroup(one.change)).toList());
+    var result = context.attempt(intent, change, first.reason);
     report.add(
-        wanted.stream().map(PlannedSnapshot::name).collect(Collectors.joining(", ")),
-        context.attempt(intent, change, first.reason));
+        wanted.stream().map(PlannedSnapshot::name).collect(Collectors.joining(", ")), result);
+    if (mayHaveCreated(result)) {
+      wanted.forEach(one -> ownNames.add(one.change.name()));
+    }
   }
 
   private void createSequentially() throws IOException {
     var together = policy.settings().together();
-    var ownNames = new ArrayList<String>();
     for (var one : wanted) {
       var change = together ? inGroup(one.change) : one.change;
       var result = context.attempt(intent("snapshot.create", one.volume), change, one.reason);
       report.add(one.name, result);
-      if (result.isSuccess()
-          || (result instanceof JobActionResult.Failed failed && failed.uncertain())) {
+      if (mayHaveCreated(result)) {
         ownNames.add(change.name());
       }
       if (together && !result.isSuccess()) {
         if (!context.isDry()) {
-          rollBack(ownNames, "%s failed: %s".formatted(one.name, result.message()));
+          rollBack("%s failed: %s".formatted(one.name, result.message()));
         }
         return;
       }
     }
+  }
+
+  private static boolean mayHaveCreated(JobActionResult result) {
+    return result.isSuccess()
+        || (result instanceof JobActionResult.Failed failed && failed.uncertain());
   }
 
   private Change.CreateSnapshot inGroup(Change.CreateSnapshot change) {
@@ -230,7 +307,7 @@ final class SnapshotPolicyRun {
   /// An incomplete group is useless, so its snapshots are deleted at once. Only those that this run
   /// may have made: a run that began in the same second has the same key, and its group may be
   /// whole.
-  private void rollBack(List<String> ownNames, String reason) throws IOException {
+  private void rollBack(String reason) throws IOException {
     try {
       var inventory = context.system().basicInventory();
       var own = existing(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();

@@ -7,7 +7,9 @@ import io.lumeo.agent.JobRunContext;
 import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
+import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.policies.ScheduledRunPlanner;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// Runs one host's snapshot policies: creates due snapshots, applies retention, empties the trash.
 /// Not thread-safe.
 public final class SnapshotScheduler {
+  private static final System.Logger LOG = System.getLogger(SnapshotScheduler.class.getName());
+
   /// How often retention runs without another trigger.
   private static final Duration RETENTION_INTERVAL = Duration.ofHours(1);
 
@@ -164,6 +168,9 @@ public final class SnapshotScheduler {
   private void resumeInterrupted(JobRunRecord run, ResolvedPolicy policy)
       throws StorageSystemException, IOException, InterruptedException {
     current = null;
+    if (!released.contains(run)) {
+      policy.settings().domain().ifPresent(this::thaw);
+    }
     // The application paused for this run is still waiting, even if the storage is unreachable.
     if (!released.contains(run)
         && new SnapshotHookRunner(context, policy, run.scheduledAt()).after().isEmpty()) {
@@ -184,6 +191,20 @@ public final class SnapshotScheduler {
         JobRunRecord.Result.FAILED,
         "the run was interrupted, and it is too late to resume"
             + (released.contains(run) ? "" : "; a post-snapshot hook failed"));
+  }
+
+  /// The process that thaws a guest may have been killed with the agent, as systemd does.
+  private void thaw(DomainSettings settings) {
+    var domain = new LibvirtDomain(context.host().commands(), settings.uri(), settings.name());
+    try {
+      if (domain.state() != LibvirtDomain.State.SHUT_OFF) {
+        domain.virsh("domfsthaw");
+      }
+    } catch (StorageSystemException failure) {
+      // The policy's next run thaws it too, and raises an alert if it cannot.
+      LOG.log(
+          System.Logger.Level.WARNING, "the guest may still be frozen: {0}", failure.getMessage());
+    }
   }
 
   /// A person may be finishing a migration.

@@ -15,6 +15,7 @@ import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.AutoExtendTargetKind;
@@ -35,7 +36,9 @@ import io.lumeo.testing.InMemoryStorageSystem;
 import io.lumeo.testing.InMemoryStorageSystem.InjectedFault;
 import io.lumeo.testing.ScriptedCommandRunner;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -534,6 +537,120 @@ class SnapshotSchedulerTest {
                 .orElseThrow()
                 .result())
         .isEqualTo(JobRunRecord.Result.FAILED);
+  }
+
+  @Test
+  void domainIsFrozenAndThawed() throws Exception {
+    assertThat(runWithDomain("", "name: '*'")).isEmpty();
+    assertThat(virshCalls()).containsExactly("dumpxml", "domstate", "domfsfreeze", "domfsthaw");
+    assertThat(snapshots()).hasSize(2);
+    assertThat(place.results("hook.freeze")).containsExactly(AuditResult.DONE);
+  }
+
+  @Test
+  void domainThatIsShutOffIsNotFrozen() throws Exception {
+    assertThat(runWithDomain("domstate) echo shut off ;;", "name: '*'")).isEmpty();
+    assertThat(virshCalls()).doesNotContain("domfsfreeze");
+    assertThat(snapshots()).hasSize(2);
+  }
+
+  @Test
+  void failedFreezeIsThawedAndGivesNoSnapshots() throws Exception {
+    assertThat(runWithDomain("domfsfreeze) echo error: no agent >&2; exit 1 ;;", "name: '*'"))
+        .contains("cannot freeze domain web: no agent");
+    assertThat(virshCalls()).endsWith("domfsthaw");
+    assertThat(snapshots()).isEmpty();
+  }
+
+  @Test
+  void thawIsRepeatedWhileTheGuestAgentRestarts() throws Exception {
+    var thaw = "domfsthaw) mkdir $0.failed 2>/dev/null && exit 1; echo Thawed 2 filesystems ;;";
+    assertThat(runWithDomain(thaw, "name: '*'")).isEmpty();
+    assertThat(virshCalls()).endsWith("domfsthaw", "domfsthaw");
+  }
+
+  @Test
+  void snapshotsOfAGuestThatWasThawedEarlyAreDeleted() throws Exception {
+    assertThat(runWithDomain("domfsthaw) echo Thawed 0 filesystems ;;", "name: '*'"))
+        .contains("was thawed before the snapshots were complete");
+    assertThat(snapshots()).isEmpty();
+    assertThat(place.results("hook.freeze")).containsExactly(AuditResult.FAILED);
+  }
+
+  @Test
+  void diskThatThePolicyDoesNotSelectIsReported() throws Exception {
+    assertThat(runWithDomain("", "name: home")).contains("mail: it is disk vdb of domain web");
+    assertThat(snapshots()).hasSize(1);
+  }
+
+  @Test
+  void domainOfAnInterruptedRunIsThawed() throws Exception {
+    var terms = domainPolicy("name: '*'");
+    protection().round(terms);
+    at("2026-03-02T01:00:00Z");
+    var dying =
+        ScriptedCommandRunner.answering(_ -> {
+          throw new IllegalStateException("the agent crashes");
+        });
+    assertThatThrownBy(() -> protection(AgentFixture.host(system, dying)).round(terms))
+        .hasMessage("the agent crashes");
+
+    protection(hostWithVirsh("")).round(terms);
+    assertThat(virshCalls()).startsWith("domstate", "domfsthaw");
+  }
+
+  /// Runs a policy with a domain once, and returns its problems.
+  private String runWithDomain(String cases, String selector) throws Exception {
+    var terms = domainPolicy(selector);
+    protection().round(terms);
+    at("2026-03-02T01:00:00Z");
+    protection(hostWithVirsh(cases)).round(terms);
+    return String.join("; ", place.problems().of("host").stream().map(it -> it.detail()).toList());
+  }
+
+  private List<ResolvedPolicy> domainPolicy(String selector) throws Exception {
+    return policies(
+        "  - {id: web, volumes: [{%s}], schedule: 0 1 * * *, domain: {name: web}}\n"
+            .formatted(selector));
+  }
+
+  /// @param cases clauses of the shell's `case` that override how `virsh` answers a command
+  private ManagedHost hostWithVirsh(String cases) throws IOException {
+    var script =
+        """
+        echo "$3" >>"$0.calls"
+        case $3 in
+          %s
+          dumpxml) echo "<domain><devices>
+            <disk><source dev='/dev/vg0/home'/><target dev='vda'/></disk>
+            <disk><source dev='/dev/vg0/mail'/><target dev='vdb'/></disk></devices></domain>" ;;
+          domstate) echo running ;;
+          domfsfreeze) echo Froze 2 filesystems ;;
+          domfsthaw) echo Thawed 2 filesystems ;;
+        esac
+        """;
+    var virsh = Files.writeString(directory.resolve("virsh"), script.formatted(cases));
+    Files.setPosixFilePermissions(virsh, PosixFilePermissions.fromString("rwx------"));
+    return AgentFixture.host(
+        system,
+        ScriptedCommandRunner.answering(command -> {
+          var arguments = new ArrayList<>(List.of("env", "PATH=" + directory + ":/usr/bin:/bin"));
+          arguments.addAll(command.arguments());
+          return LocalCommandRunner.direct()
+              .run(
+                  new HostCommand(
+                      arguments,
+                      command.timeout(),
+                      command.outputLimitBytes(),
+                      null,
+                      command.environment(),
+                      false,
+                      command.streams()));
+        }));
+  }
+
+  private List<String> virshCalls() throws IOException {
+    return Files.readAllLines(directory.resolve("virsh.calls"));
   }
 
   @Test

@@ -32,6 +32,7 @@ public record PolicySettings(
     OverProvisioningSettings overProvisioning,
     List<CommandHook> before,
     List<CommandHook> after,
+    Optional<DomainSettings> domain,
     Optional<SnapshotVerificationSettings> verification,
     List<SnapshotCopySettings> copies,
     Optional<MigrationSettings> migration,
@@ -88,6 +89,10 @@ public record PolicySettings(
               "commands to run before the snapshot; if one fails, no snapshot is created")
           .list("after", CommandHook.SECTION, "commands to run after the snapshot, even on failure")
           .optional(
+              "domain",
+              DomainSettings.SECTION,
+              "a libvirt domain to freeze through its guest agent; implies 'together'")
+          .optional(
               "verification",
               SnapshotVerificationSettings.SECTION,
               "scheduled checks that snapshots are readable")
@@ -103,6 +108,7 @@ public record PolicySettings(
                   + " missed runs",
               "a file containing the ping URL")
           .computed("overProvisioning", _ -> OverProvisioningSettings.defaults())
+          .computed("together", values -> values.is("together", true) || values.has("domain"))
           .computed("retention", PolicySettings::retentionOf)
           .computed("copies", SnapshotCopySettings::of)
           .withCheck(SnapshotCopySettings::check)
@@ -125,6 +131,7 @@ public record PolicySettings(
         overProvisioning,
         List.of(),
         List.of(),
+        Optional.empty(),
         destination.verification(),
         List.of(),
         Optional.empty(),

@@ -51,6 +51,7 @@ final class PolicyFormatter {
   static List<String> hooks(PolicySettings settings) {
     var lines = new ArrayList<String>();
     settings.before().forEach(hook -> lines.add("before: " + program(hook)));
+    settings.domain().ifPresent(domain -> lines.add("freeze: domain " + domain.name()));
     settings.after().forEach(hook -> lines.add("after: " + program(hook)));
     return lines;
   }

@@ -307,7 +307,10 @@ public record PolicyService(ServiceContext context) {
   /// With other volumes, a policy would run its hooks on other hosts and replicate other data.
   private static void requireMayRetarget(PolicySettings policy) throws StorageException {
     boolean isPlain =
-        policy.before().isEmpty() && policy.after().isEmpty() && policy.copies().isEmpty();
+        policy.before().isEmpty()
+            && policy.after().isEmpty()
+            && policy.domain().isEmpty()
+            && policy.copies().isEmpty();
     if (!isPlain) {
       throw new StorageException.Denied(
           ("policy '%s' runs hook commands or replicates snapshots, so only an"
