@@ -31,5 +31,6 @@ module io.lumeo.service {
   exports io.lumeo.service.pool;
   exports io.lumeo.service.server;
   exports io.lumeo.service.snapshot;
+  exports io.lumeo.service.vm;
   exports io.lumeo.service.volume;
 }

@@ -7,8 +7,14 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestructiveChangeOptions;
 import io.lumeo.cli.StorageSystemOptions;
 import io.lumeo.cli.TagOptions;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.settings.DomainSettings;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.vm.DiskImageService;
+import io.lumeo.service.vm.GuestDiskService;
+import io.lumeo.service.vm.ImageFormat;
+import io.lumeo.service.vm.VolumeAccessService;
 import io.lumeo.service.volume.ResizeSpec;
 import io.lumeo.service.volume.TagEdit;
 import io.lumeo.service.volume.VolumeLookup;
@@ -31,6 +37,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
+  private static final String FORMAT = "Image format: raw or qcow2. Default: the file's extension.";
+
   private final CliSession session;
 
   VolumeCommands(CliSession session) {
@@ -81,13 +89,10 @@ final class VolumeCommands {
       throw new StorageException.InvalidArgument(
           "the size is missing; give it as SIZE or with --size, for example 10G");
     }
-    int slash = address.path().lastIndexOf('/');
-    var pool = address.path().substring(0, Math.max(0, slash));
-    var name = address.path().substring(slash + 1);
     var wanted =
         new VolumeSpec(
-            new StorageAddress(address.system(), pool),
-            name,
+            poolOf(address),
+            nameOf(address),
             size.bytes(),
             tags.list(),
             encryption == null ? null : encryption.keyFile,
@@ -95,6 +100,16 @@ final class VolumeCommands {
             externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
             driverOptions.values());
     return session.print(options, volumes(options).create(wanted));
+  }
+
+  private static StorageAddress poolOf(StorageAddress newVolume) {
+    var path = newVolume.path();
+    return new StorageAddress(
+        newVolume.system(), path.substring(0, Math.max(0, path.lastIndexOf('/'))));
+  }
+
+  private static String nameOf(StorageAddress newVolume) {
+    return newVolume.path().substring(newVolume.path().lastIndexOf('/') + 1);
   }
 
   private static <T> @Nullable T oneSize(@Nullable T argument, @Nullable T option)
@@ -176,15 +191,98 @@ final class VolumeCommands {
 
   @Command(
       name = "export",
-      description = "Print a volume's address, with QEMU and libvirt settings.")
+      description = {
+        "Print a volume's QEMU and libvirt settings, or write it to an image file.",
+        "An image is written from a temporary snapshot, by qemu-img, and keeps the holes."
+      })
   void export(
       @Mixin StorageSystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
-          StorageAddress address)
+          StorageAddress address,
+      @Parameters(arity = "0..1", paramLabel = "FILE", description = "The image file to create.")
+          @Nullable Path file,
+      @Option(names = "--format", paramLabel = "FORMAT", description = FORMAT)
+          @Nullable ImageFormat format)
       throws StorageSystemException, IOException {
-    var export = new InventoryService(session.context(options)).export(address);
     var printer = session.printer(options);
-    printer.document(export, () -> export.lines().forEach(printer::line));
+    if (file != null) {
+      var image = new DiskImageService(session.context(options)).exportImage(address, file, format);
+      var sizes =
+          "%s, with %s of data"
+              .formatted(
+                  HumanFormat.flooredBytes(image.sizeBytes()),
+                  HumanFormat.bytes(image.dataBytes()));
+      printer.document(image, () -> printer.line("wrote %s: %s".formatted(file, sizes)));
+    } else if (format != null) {
+      throw new StorageException.InvalidArgument("--format needs a FILE to write the image to");
+    } else {
+      var export = new InventoryService(session.context(options)).export(address);
+      printer.document(export, () -> export.lines().forEach(printer::line));
+    }
+  }
+
+  @Command(
+      name = "import",
+      description = {
+        "Create a volume from a raw or qcow2 image file.",
+        "Needs qemu-img. Holes and zeroes take no space. An image with a backing file is refused."
+      })
+  int importImage(
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:][POOL/]NAME.")
+          StorageAddress address,
+      @Parameters(paramLabel = "FILE", description = "The image file.") Path file,
+      @Option(names = "--format", paramLabel = "FORMAT", description = FORMAT)
+          @Nullable ImageFormat format)
+      throws StorageSystemException, IOException {
+    var images = new DiskImageService(session.context(options));
+    return session.print(
+        options, images.importImage(file, format, poolOf(address), nameOf(address)));
+  }
+
+  @Command(
+      name = "grant",
+      description = {
+        "Let another user or group read and write one volume over NBD.",
+        "For QEMU under libvirt, which runs as its own user. Applies to the Unix socket of a pool's"
+            + " server and of every gateway."
+      })
+  int grant(
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
+          StorageAddress address,
+      @ArgGroup(multiplicity = "1") GranteeOption grantee)
+      throws StorageSystemException, IOException {
+    var access = new VolumeAccessService(session.context(options));
+    return session.print(options, access.grant(address, grantee.value()));
+  }
+
+  @Command(name = "revoke", description = "Remove a grant. Open connections stay open.")
+  int revoke(
+      @Mixin CliChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommandRegistry.VOLUME)
+          StorageAddress address,
+      @ArgGroup(multiplicity = "1") GranteeOption grantee)
+      throws StorageSystemException, IOException {
+    var access = new VolumeAccessService(session.context(options));
+    return session.print(options, access.revoke(address, grantee.value()));
+  }
+
+  /// Either a user or a group.
+  static final class GranteeOption {
+    @Option(names = "--user", required = true, paramLabel = "NAME", description = "A local user.")
+    String user = "";
+
+    @Option(
+        names = "--group",
+        required = true,
+        paramLabel = "NAME",
+        description = "The primary group of the client's process.")
+    String group = "";
+
+    VolumeAccessService.Grantee value() {
+      return new VolumeAccessService.Grantee(user.isEmpty(), user.isEmpty() ? group : user);
+    }
   }
 
   @Command(name = "set", description = "Change the tags or quota of a volume or snapshot.")
@@ -273,8 +371,14 @@ final class VolumeCommands {
           @Nullable SizeChange sizeOption,
       @Option(names = "--volume-only", description = "Do not resize the file system.")
           boolean volumeOnly,
-      @Option(names = "--no-shrink", description = "Refuse to shrink the volume.") boolean noShrink)
+      @Option(names = "--no-shrink", description = "Refuse to shrink the volume.") boolean noShrink,
+      @ArgGroup(exclusive = false) @Nullable DomainOptions domain)
       throws StorageSystemException, IOException {
+    if (domain != null) {
+      var disks = new GuestDiskService(session.context(options));
+      return session.print(
+          options, disks.grow(address, oneSize(sizeArgument, sizeOption), domain.uri, domain.name));
+    }
     var wanted =
         new ResizeSpec(
             oneSize(sizeArgument, sizeOption),
@@ -282,6 +386,23 @@ final class VolumeCommands {
             volumeOnly ? false : null,
             false);
     return session.print(options, volumes(options).resize(VolumeLookup.any(address), wanted));
+  }
+
+  /// The options that name a libvirt domain.
+  static final class DomainOptions {
+    @Option(
+        names = "--domain",
+        required = true,
+        paramLabel = "NAME",
+        description = "Also grow the disk of this running libvirt domain.")
+    String name = "";
+
+    @Option(
+        names = "--connect",
+        paramLabel = "URI",
+        description =
+            "The domain's libvirt connection. Default: " + DomainSettings.DEFAULT_URI + ".")
+    String uri = DomainSettings.DEFAULT_URI;
   }
 
   @Command(

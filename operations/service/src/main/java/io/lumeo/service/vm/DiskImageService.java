@@ -1,0 +1,302 @@
+package io.lumeo.service.vm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.TargetSpaceChecker;
+import io.lumeo.nbd.server.TemporaryNbdServer;
+import io.lumeo.service.ChangeSetResult;
+import io.lumeo.service.ProgressActivity;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Imports and exports disk image files, with `qemu-img`. Holes stay holes.
+///
+/// `qemu-img` talks to a private NBD server in this process, which reads and writes the volume as a
+/// snapshot copy does. So it works with every system that has thin snapshots, served or not.
+public record DiskImageService(LocalServiceContext context) {
+  private static final Duration TIMEOUT = Duration.ofDays(7);
+
+  /// An import checks the pool's free space once for this much data.
+  private static final long SPACE_CHECK_BYTES = 16 << 20;
+
+  /// The result of an export.
+  ///
+  /// @param dataBytes the part of the disk that is not holes
+  public record ExportedImage(String file, ImageFormat format, long sizeBytes, long dataBytes) {}
+
+  /// Creates a volume from an image. The data goes to an incomplete copy, which no client can open,
+  /// and the volume is cloned from that once it is verified.
+  ///
+  /// @param pool its path may be empty if the system has only one thin pool
+  /// @param format null to take it from the file's extension
+  /// @throws StorageSystemException if the volume is rejected, or the transfer fails
+  /// @throws IOException if the image is invalid or refers to other files
+  public ChangeSetResult importImage(
+      Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
+      throws StorageSystemException, IOException {
+    var image = SourceImage.of(file, format == null ? ImageFormat.ofExtension(file) : format);
+    var handle = context.open(pool.system());
+    SnapshotCopyRun.checkReadable(handle.host());
+    var system = handle.host().system();
+    var target =
+        SnapshotCopyTarget.on(handle.host(), Optional.of(pool.path()).filter(it -> !it.isEmpty()));
+    var creation =
+        new Change.CreateVolume(target.pool().uuid(), name, image.sizeBytes(), new TreeSet<>());
+    if (context.dryRun()) {
+      return ChangeRunner.runOne(context, pool.system(), _ -> creation);
+    }
+    var _ = system.plan(creation); // rejects the name or the size before the transfer
+    try (var workspace = context.workspace(handle.configuration());
+        var progress = context.progress(ProgressActivity.TRANSFER)) {
+      var changes =
+          new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author())
+              .applier();
+      var copy = beginCopy(changes, target, name, image.sizeBytes());
+      try {
+        write(image, target, copy, progress);
+        changes.applyOrThrow(system, new Change.SealCopy(copy));
+        read(
+            system,
+            copy,
+            image.sizeBytes(),
+            "verify",
+            progress,
+            address -> List.of("compare", "-F", "raw", image.qemuName(), address));
+        changes.applyOrThrow(system, new Change.CompleteCopy(copy));
+        var clone =
+            new Change.CreateClone(copy, name, true, new TreeSet<>(), null, new TreeMap<>());
+        var summary =
+            "volume '%s' of %s imported from %s"
+                .formatted(name, HumanFormat.flooredBytes(image.sizeBytes()), file);
+        return ChangeRunner.run(
+            context, pool.system(), _ -> ChangeSet.of(clone).withSummary(summary));
+      } finally {
+        deleteTemporary(changes, system, copy);
+      }
+    }
+  }
+
+  /// Writes a snapshot, or a temporary snapshot of a volume, to a new file that only the caller can
+  /// read. The file appears when it is complete.
+  ///
+  /// @param format null to take it from the file's extension
+  /// @throws StorageSystemException if the volume does not exist, or the transfer fails
+  /// @throws IOException if the file exists or cannot be written
+  public ExportedImage exportImage(StorageAddress address, Path path, @Nullable ImageFormat format)
+      throws StorageSystemException, IOException {
+    var actualFormat = format == null ? ImageFormat.ofExtension(path) : format;
+    var file = path.toAbsolutePath();
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw new StorageException.AlreadyExists(
+          "%s already exists; delete it or choose another name".formatted(path));
+    }
+    if (!Files.isWritable(file.resolveSibling(""))) {
+      throw new StorageException.NotFound(
+          "cannot create %s; check that its directory exists and is writable".formatted(path));
+    }
+    var handle = context.open(address.system());
+    SnapshotCopyRun.checkReadable(handle.host());
+    var system = handle.host().system();
+    var names = handle.resolverFactory().apply(system.basicInventory());
+    var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
+    var partial = Files.createTempFile(file.resolveSibling(""), ".lumeo-", ".partial");
+    try (var workspace = context.workspace(handle.configuration());
+        var progress = context.progress(ProgressActivity.TRANSFER)) {
+      var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
+      var snapshot =
+          volume.isSnapshot()
+              ? volume.uuid()
+              : createSnapshot(run.applier(), system, volume.uuid());
+      Function<String, List<String>> convert =
+          source ->
+              List.of(
+                  "convert", "-f", "raw", "-O", actualFormat.driver(), source, partial.toString());
+      try {
+        var title = "%s to %s".formatted(names.address(volume), file);
+        long dataBytes =
+            run.recorded(
+                handle.host(),
+                snapshot,
+                title,
+                () -> read(system, snapshot, volume.sizeBytes(), "export", progress, convert),
+                _ -> title);
+        try (var written = FileChannel.open(partial)) {
+          written.force(true);
+        }
+        Files.move(partial, file);
+        return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
+      } finally {
+        if (!volume.isSnapshot()) {
+          deleteTemporary(run.applier(), system, snapshot);
+        }
+      }
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  /// Replaces the incomplete copy of an earlier import to this name, whose process was killed.
+  private String beginCopy(
+      SnapshotCopier.ChangeApplier changes, SnapshotCopyTarget target, String name, long sizeBytes)
+      throws StorageSystemException {
+    var system = target.host().system();
+    var pool = target.pool().uuid();
+    var source = UUID.nameUUIDFromBytes(("import " + pool + name).getBytes(UTF_8)).toString();
+    for (var volume : target.inventory().volumes()) {
+      if (volume.tags().contains(VolumeTags.copy(source))) {
+        changes.applyOrThrow(system, new Change.Delete(volume.uuid()));
+      }
+    }
+    var begin =
+        new Change.BeginCopy(
+            pool,
+            target.freeName("import-" + name),
+            sizeBytes,
+            null,
+            source,
+            source,
+            context.now(),
+            new TreeSet<>());
+    return changes.applyOrThrow(system, begin).volumes().getFirst();
+  }
+
+  private String createSnapshot(
+      SnapshotCopier.ChangeApplier changes, StorageSystem system, String volume)
+      throws StorageSystemException {
+    var name = "export-%08x".formatted(context.random().nextInt());
+    var change = new Change.CreateSnapshot(volume, name, null, false, true, new TreeSet<>());
+    changes.applyOrThrow(system, change);
+    return system.basicInventory().volumes().stream()
+        .filter(one -> one.isSnapshot() && one.name().equals(name) && volume.equals(one.origin()))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageSystemException.NotFound(
+                "the temporary snapshot %s was deleted; export again".formatted(name)))
+        .uuid();
+  }
+
+  private void deleteTemporary(
+      SnapshotCopier.ChangeApplier changes, StorageSystem system, String snapshot) {
+    try (var _ = DeferredInterrupt.begin()) {
+      changes.applyOrThrow(system, new Change.Delete(snapshot));
+    } catch (StorageSystemException e) {
+      context.warn(
+          "cannot delete the temporary snapshot %s: %s; delete it later"
+              .formatted(snapshot, e.getMessage()));
+    }
+  }
+
+  /// Stops before the pool is full, because that would stall its other volumes.
+  private void write(
+      SourceImage image, SnapshotCopyTarget target, String copy, ProgressMonitor progress)
+      throws StorageSystemException {
+    var system = target.host().system();
+    var space = new TargetSpaceChecker(system, target.pool());
+    long[] checkedBytes = {0};
+    try (var channel = system.open(copy, List.of(new VolumeRange(0, image.sizeBytes())), true)) {
+      RangeChannelDevice.TransferListener listener =
+          range -> {
+            report(progress, "import", range, image.sizeBytes());
+            long needed = VolumeRange.coveredBytes(List.of(range), target.pool().unitBytes());
+            if (checkedBytes[0] < needed) {
+              checkedBytes[0] = Math.min(SPACE_CHECK_BYTES, image.sizeBytes() - range.offset());
+              space.checkNow(List.of(new VolumeRange(range.offset(), checkedBytes[0])));
+            }
+            checkedBytes[0] -= needed;
+          };
+      qemuImg(
+          new RangeChannelDevice(channel, List.of(), listener),
+          address ->
+              List.of("convert", "-n", "--target-is-zero", "-O", "raw", image.qemuName(), address));
+    }
+  }
+
+  /// Lets `qemu-img` read a snapshot, and returns the bytes that are not holes.
+  private long read(
+      StorageSystem system,
+      String snapshot,
+      long sizeBytes,
+      String activity,
+      ProgressMonitor progress,
+      Function<String, List<String>> arguments)
+      throws StorageSystemException {
+    var data = system.delta(snapshot, null).alignedToSectors(sizeBytes).written();
+    try (var channel = system.open(snapshot, List.of(new VolumeRange(0, sizeBytes)), false)) {
+      qemuImg(
+          new RangeChannelDevice(
+              channel, data, range -> report(progress, activity, range, sizeBytes)),
+          arguments);
+    }
+    return VolumeRange.totalBytes(data);
+  }
+
+  private static void report(
+      ProgressMonitor progress, String activity, VolumeRange range, long totalBytes)
+      throws StorageSystemException {
+    if (progress.isCancelled()) {
+      throw interrupted();
+    }
+    progress.report(activity, range.end(), totalBytes);
+  }
+
+  /// @param arguments gets the NBD URI of the device
+  private void qemuImg(RangeChannelDevice device, Function<String, List<String>> arguments)
+      throws StorageSystemException {
+    try (var server = TemporaryNbdServer.start(device)) {
+      var command = new ArrayList<>(List.of("qemu-img"));
+      command.addAll(arguments.apply(server.address()));
+      var result = LocalCommandRunner.direct().run(HostCommand.of(command).withTimeout(TIMEOUT));
+      device.rethrowFailure();
+      if (!result.succeeded()) {
+        throw new StorageSystemException.CommandFailed(
+            "qemu-img %s failed, so nothing was created: %s"
+                .formatted(command.get(1), result.errorLine()));
+      }
+    } catch (HostCommandException | IOException e) {
+      throw new StorageSystemException.CommandFailed(
+          "cannot run qemu-img: %s; check that it is installed (Debian: qemu-utils)"
+              .formatted(e.getMessage()),
+          e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw interrupted();
+    }
+  }
+
+  private static StorageSystemException interrupted() {
+    return new StorageSystemException.Cancelled(
+        "the transfer was interrupted, so nothing was created");
+  }
+}

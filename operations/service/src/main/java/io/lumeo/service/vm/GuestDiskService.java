@@ -1,0 +1,144 @@
+package io.lumeo.service.vm;
+
+import io.lumeo.agent.libvirt.DomainDisk;
+import io.lumeo.agent.libvirt.LibvirtDomain;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.service.ChangeSetResult;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.volume.ResizeSpec;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Grows the disks of running libvirt domains.
+///
+/// NBD cannot announce a new size, and QEMU refuses to grow an NBD disk beyond the size of its last
+/// handshake. So the server closes QEMU's connection, QEMU reconnects, and `virsh blockresize` then
+/// succeeds and tells the guest.
+public record GuestDiskService(LocalServiceContext context) {
+  /// Without `reconnect`, QEMU's first requests fail while it connects in the background.
+  private static final int RESIZE_ATTEMPTS = 20;
+
+  /// Grows a volume, and the disk that a domain has on it. The file system is left to the guest.
+  ///
+  /// @param size null to only give the domain the volume's current size
+  /// @param uri the libvirt connection; NBD disks need a domain on this machine
+  /// @throws StorageSystemException.PartiallyApplied if only the volume has grown
+  /// @throws StorageSystemException if the domain has no such disk, or the change is rejected
+  /// @throws IOException if the configuration or the audit log is inaccessible
+  public ChangeSetResult grow(
+      StorageAddress address, @Nullable SizeChange size, String uri, String domainName)
+      throws StorageSystemException, IOException {
+    var domain =
+        new LibvirtDomain(context.environment().connections().local(false), uri, domainName);
+    var disk = context.read(address.system(), (_, names) -> findDisk(domain, names, address));
+    var wanted =
+        new ResizeSpec(
+            size == null ? new SizeChange(1, 0) : size, ResizeSpec.Direction.GROW, false, false);
+    var result = new VolumeService(context).resize(VolumeLookup.volume(address), wanted);
+    if (context.dryRun()) {
+      return result;
+    }
+    // The system may have rounded the size up.
+    var volume = context.read(address.system(), (_, names) -> names.volume(address.path()));
+    var bytes = HumanFormat.flooredBytes(volume.sizeBytes());
+    try {
+      resize(domain, disk, volume);
+    } catch (StorageSystemException | IOException e) {
+      throw new StorageSystemException.PartiallyApplied(
+          "volume '%s' has %s, but domain %s does not know yet: %s; repeat the command without a size"
+              .formatted(volume.name(), bytes, domainName, e.getMessage()),
+          e);
+    }
+    var summary =
+        "volume '%s' and disk %s of domain %s have %s; grow the partition and file system in the guest"
+            .formatted(volume.name(), disk.target(), domainName, bytes);
+    return new ChangeSetResult(result.results(), summary, List.of(), List.of(), List.of());
+  }
+
+  private static DomainDisk findDisk(
+      LibvirtDomain domain, VolumeNameResolver names, StorageAddress address)
+      throws StorageSystemException {
+    var volume = names.volume(address.path());
+    var disks =
+        domain.disks().stream()
+            .filter(disk -> disk.isOn(names.inventory(), volume) && disk.format().equals("raw"))
+            .toList();
+    if (disks.size() != 1) {
+      throw new StorageSystemException.NotFound(
+          ("domain %s has %d writable raw disks on volume '%s'; it needs one, with the source of the volume's export")
+              .formatted(domain.name(), disks.size(), volume.name()));
+    }
+    var disk = disks.getFirst();
+    if (disk.protocol().equals("nbd")
+        && (disk.socket().isEmpty() || !disk.source().startsWith(NbdExportPrefix.RECONNECT))) {
+      throw new StorageSystemException.Unsupported(
+          ("disk %s of domain %s cannot grow while it runs; define it on a Unix socket, with the"
+                  + " name '%s%s'")
+              .formatted(disk.target(), domain.name(), NbdExportPrefix.RECONNECT, volume.name()));
+    }
+    return disk;
+  }
+
+  private static void resize(LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException, IOException {
+    var state = domain.state();
+    if (state == LibvirtDomain.State.SHUT_OFF) {
+      return; // it reads the size when it starts
+    }
+    if (!disk.protocol().equals("nbd")) {
+      blockResize(domain, disk, volume);
+    } else if (disk.reconnects() || state == LibvirtDomain.State.PAUSED) {
+      reconnectAndResize(domain, disk, volume);
+    } else {
+      // The guest's requests would fail while QEMU has no connection.
+      domain.virsh("suspend");
+      try {
+        reconnectAndResize(domain, disk, volume);
+      } finally {
+        try (var _ = DeferredInterrupt.begin()) {
+          domain.virsh("resume");
+        }
+      }
+    }
+  }
+
+  /// The connection stays open meanwhile, so that a gateway keeps the volume's lease.
+  private static void reconnectAndResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException, IOException {
+    var socket = UnixDomainSocketAddress.of(disk.socket());
+    try (var _ = NbdClient.connect(socket, NbdExportPrefix.REFRESH + volume.name())) {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          blockResize(domain, disk, volume);
+          return;
+        } catch (StorageSystemException.CommandFailed failure) {
+          if (attempt == RESIZE_ATTEMPTS) {
+            throw failure;
+          }
+          // QEMU notices a closed connection only with a request, and an idle guest sends none.
+          domain.virsh(
+              "qemu-monitor-command",
+              "--hmp",
+              "qemu-io -d %s \"read 0 512\"".formatted(disk.device()));
+        }
+      }
+    }
+  }
+
+  private static void blockResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
+      throws StorageSystemException {
+    domain.virsh("blockresize", "--path", disk.target(), "--size", volume.sizeBytes() + "B");
+  }
+}
