@@ -68,6 +68,12 @@ public final class LumeoUpProcess implements AutoCloseable {
     mounted.remove(name);
   }
 
+  /// Stops the server with SIGTERM, and waits until it has exited.
+  public void stop() {
+    ProcessHandle.of(server.pid()).ifPresent(ProcessHandle::destroy);
+    server.awaitEnd();
+  }
+
   /// Kills the server with SIGKILL.
   public void kill() {
     server.kill();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.testing.ExternalTool;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,11 @@ public record VirtualMachine(LibvirtDaemon host, String name) implements AutoClo
     </domain>
     """
         .formatted(name, devices);
+  }
+
+  /// The `disk` element in the result of `lumeo volume export --output json`.
+  public static String diskOf(ExternalTool.Result export) {
+    return JSON.readTree(export.expectSuccess().stdout()).path("libvirt").asString();
   }
 
   /// Runs a shell script in the guest, asserts that it succeeds, and returns its output.

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the rig itself, on a plain image file.
 @Nightly
-@Tag("testing")
+@Tag("service")
 class VirtualMachineRigIT {
   @TempDir Path directory;
 

@@ -1,0 +1,164 @@
+package io.lumeo.compatibility.vm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.compatibility.HostShell;
+import io.lumeo.compatibility.lvm.LvmGuest;
+import io.lumeo.server.InProcessCli;
+import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.CephTestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
+
+/// Imports and exports images with the real `qemu-img`, on a pool that is not served.
+@Tag("service")
+@Tag("cli")
+class DiskImagesIT {
+  private static final long MIB = 1 << 20;
+
+  @TempDir Path directory;
+
+  @BeforeEach
+  void createPool() {
+    lumeo("pool", "create", "--data-size", "64M").expectSuccess();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raw", "qcow2"})
+  void roundTripKeepsContentAndHoles(String format) {
+    var image = create("a:b,c." + format, format, "10G", "-P 1 0 4k", "-P 2 5G 5M", "-P 0 9G 8M");
+    lumeo("volume", "import", "disk", image, "--dry-run").expectExit(10);
+    lumeo("volume", "import", "disk", image).expectSuccess();
+
+    var copy = directory.resolve("copy." + format);
+    var export = lumeo("volume", "export", "disk", copy, "--output", "json").expectSuccess();
+    assertThat(JsonMapper.shared().readTree(export.stdout()).path("dataBytes").asLong())
+        .isBetween(5 * MIB, 6 * MIB);
+    qemuImg("compare", "-f", format, "-F", format, image, copy);
+    var used = ExternalTool.named("stat").run("--format=%b", copy).stdout().strip();
+    assertThat(Long.parseLong(used) * 512).isLessThan(6 * MIB);
+    assertThat(listing()).contains("disk").doesNotContain("import-", "export-");
+
+    assertFails("already exists", "volume", "export", "disk", copy);
+    assertFails("already exists", "volume", "import", "disk", image);
+  }
+
+  @Test
+  void imagesThatReferToOtherFilesAreRefused() throws IOException {
+    var secret = Files.writeString(directory.resolve("secret"), "password".repeat(512));
+    var backed = directory.resolve("backed.qcow2");
+    var external = directory.resolve("external.qcow2");
+    qemuImg("create", "-f", "qcow2", "-b", secret, "-F", "raw", backed);
+    qemuImg(
+        "create", "-f", "qcow2", "-o", "data_file=" + directory.resolve("data"), external, "1M");
+    assertFails("has a backing file or an external", "volume", "import", "disk", backed);
+    assertFails("has a backing file or an external", "volume", "import", "disk", external);
+    assertFails("is not a qcow2 image", "volume", "import", "disk", secret, "--format", "qcow2");
+    assertFails("specify its format", "volume", "import", "disk", secret);
+
+    // A guest has written that header to its raw disk.
+    var disguised = Files.copy(backed, directory.resolve("disguised.raw"));
+    lumeo("volume", "import", "disk", disguised).expectSuccess();
+    var copy = directory.resolve("copy.raw");
+    lumeo("volume", "export", "disk", copy).expectSuccess();
+    qemuImg("compare", "-f", "raw", "-F", "raw", disguised, copy);
+  }
+
+  @Test
+  void failedImportLeavesNothing() throws IOException {
+    var large = create("large.qcow2", "qcow2", "1G", "-P 1 0 100M");
+    assertFails("more is needed", "volume", "import", "disk", large);
+
+    var damaged = create("damaged.qcow2", "qcow2", "1G", "-P 1 0 1M");
+    // The second entry of its L1 table now points to an unaligned L2 table.
+    ExternalTool.named("qemu-io")
+        .run("-f", "raw", "-c", "write -P 2 196622 2", damaged)
+        .expectSuccess();
+    assertFails("qemu-img convert failed", "volume", "import", "disk", damaged);
+  }
+
+  @Test
+  @Nightly
+  void roundTripThroughCeph() throws IOException {
+    var image = create("disk.qcow2", "qcow2", "30M", "-P 1 4k 4k", "-P 2 20M 5M");
+    var copy = directory.resolve("copy.qcow2");
+    try (var ceph = CephTestCluster.start(directory.resolve("ceph"))) {
+      var options =
+          ceph.options().entrySet().stream()
+              .map(option -> option.getKey() + ": " + option.getValue())
+              .collect(Collectors.joining(", "));
+      var text =
+          "{state: %1$s/state, audit: {file: %1$s/audit}, hosts: [{name: ceph, kind: ceph, %2$s}]}";
+      var config =
+          Files.writeString(directory.resolve("ceph.yaml"), text.formatted(directory, options));
+      var imported = InProcessCli.run("volume", "import", "ceph:disk", image, "--config", config);
+      assertThat(imported.expectSuccess().stderr()).isEmpty();
+      InProcessCli.run("volume", "export", "ceph:disk", copy, "--config", config).expectSuccess();
+      assertThat(ceph.rbd("ls").strip()).isEqualTo("disk");
+    }
+    qemuImg("compare", "-f", "qcow2", "-F", "qcow2", image, copy);
+  }
+
+  @Test
+  @Nightly
+  void roundTripThroughLvm() throws Exception {
+    var image = create("disk.qcow2", "qcow2", "30M", "-P 1 4k 4k", "-P 2 20M 5M");
+    var copy = directory.resolve("copy.qcow2");
+    try (var host = LvmGuest.boot(directory, 300)) {
+      host.shell("lvcreate -q -T -L 200M --poolmetadatasize 4M vg/pool");
+      var commands = "lumeo volume import disk %s\nlumeo volume export disk %s";
+      new HostShell(host.rig, directory).run(commands.formatted(image, copy), "round trip");
+      assertThat(host.output("lvs --noheadings -o lv_name vg"))
+          .isEqualToIgnoringWhitespace("disk pool");
+    }
+    qemuImg("compare", "-f", "qcow2", "-F", "qcow2", image, copy);
+  }
+
+  private void assertFails(String message, Object... words) {
+    var before = listing();
+    var result = lumeo(words);
+    assertThat(result.exit()).as("%s", result).isNotZero();
+    assertThat(result.stderr()).contains(message);
+    assertThat(listing()).isEqualTo(before);
+    assertThat(directory).isDirectoryNotContaining("glob:**.partial");
+  }
+
+  /// The names of all volumes and snapshots.
+  private String listing() {
+    var all = lumeo("volume", "list", "--all", "--output", "json").expectSuccess().stdout();
+    return JsonMapper.shared().readTree(all).findValuesAsString("name").toString();
+  }
+
+  private Path create(String name, String format, String size, String... writes) {
+    var image = directory.resolve(name);
+    qemuImg("create", "-f", format, image, size);
+    for (var write : writes) {
+      ExternalTool.named("qemu-io")
+          .run("-f", format, "-c", "write " + write, image)
+          .expectSuccess();
+    }
+    return image;
+  }
+
+  private ExternalTool.Result lumeo(Object... words) {
+    var all = new ArrayList<>(List.of(words));
+    all.addAll(List.of("--dir", directory.resolve("pool")));
+    return InProcessCli.run(all.toArray());
+  }
+
+  private static void qemuImg(Object... arguments) {
+    ExternalTool.named("qemu-img").run(arguments).expectSuccess();
+  }
+}
