@@ -27,6 +27,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.RaftMember;
 import io.lumeo.cluster.protocol.RpcHandler;
 import io.lumeo.cluster.protocol.RpcTransport;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedEventLoop;
 import io.lumeo.testing.SimulatedNetwork;
@@ -52,6 +53,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A whole cluster in one thread: the real masters, datanodes and gateways on a simulated clock,
@@ -436,6 +438,17 @@ final class SimulatedCluster {
 
   void clone(String source, String name) throws ClusterException {
     submit(new ClusterVolumeChange.Clone(source, name, name, null, new TreeSet<>()));
+  }
+
+  /// The change that restricts a volume to a gateway or to `none`; null lifts the restriction.
+  ClusterVolumeChange restriction(String volume, @Nullable String node) {
+    var removed =
+        Stream.concat(names(PeerIdentity.Role.GATEWAY).stream(), Stream.of("none"))
+            .filter(other -> !other.equals(node))
+            .map(VolumeTags::attachedTo)
+            .toList();
+    var added = Stream.ofNullable(node).map(VolumeTags::attachedTo).toList();
+    return new ClusterVolumeChange.Update(volume, null, added, removed, null, null);
   }
 
   /// The extent in a slot of a volume.

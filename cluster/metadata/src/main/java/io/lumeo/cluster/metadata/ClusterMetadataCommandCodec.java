@@ -39,10 +39,17 @@ public final class ClusterMetadataCommandCodec {
     }
   }
 
-  /// The first version whose masters can read the command. No command has been added since the
-  /// first version; `LogFormatTest` fails if a later one is not distinguished here.
+  /// The first version whose masters can read and enforce the command. No command has been added
+  /// since the first version; `LogFormatTest` fails if a later one is not distinguished here.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
-    return ProtocolVersion.FIRST;
+    return restrictsVolume(command) ? new ProtocolVersion(1, 2) : ProtocolVersion.FIRST;
+  }
+
+  private static boolean restrictsVolume(ClusterMetadataCommand command) {
+    return command instanceof ClusterMetadataCommand.Batch batch
+        ? batch.commands().stream().anyMatch(ClusterMetadataCommandCodec::restrictsVolume)
+        : command instanceof ClusterMetadataCommand.ChangeVolumes volumes
+            && volumes.change().restrictedVolumes().findAny().isPresent();
   }
 
   private static void write(BinaryEncoder out, ClusterMetadataCommand command) {

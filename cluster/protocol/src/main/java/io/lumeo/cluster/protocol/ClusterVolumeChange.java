@@ -1,12 +1,30 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.storage.naming.VolumeTags;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A change to a cluster's volumes. Volumes and snapshots are identified by uuid, which the caller
 /// chooses at creation. Names are unique within the cluster. Sizes are in bytes.
 public sealed interface ClusterVolumeChange {
+  /// The volumes to which this change adds the tag [VolumeTags#attachedTo].
+  default Stream<String> restrictedVolumes() {
+    return switch (this) {
+      case Create c -> ifRestricted(c.uuid(), c.tags());
+      case Clone c -> ifRestricted(c.uuid(), c.tags());
+      case Update c -> ifRestricted(c.volume(), c.addTags());
+      case Batch c -> c.changes().stream().flatMap(ClusterVolumeChange::restrictedVolumes);
+      case Grow _, Snapshot _, Rollback _, Delete _, RequireTags _ -> Stream.of();
+    };
+  }
+
+  private static Stream<String> ifRestricted(String volume, Collection<String> tags) {
+    return VolumeTags.attachedToIn(tags).map(_ -> volume).stream();
+  }
+
   /// The replication and provisioning options of a volume.
   ///
   /// @param replicas 1 to 3

@@ -38,17 +38,25 @@ public final class VolumeChangeCoordinator {
   }
 
   /// Tries the change directly first, so that writers are not disturbed if it is invalid, a retry,
-  /// or independent of gateways.
+  /// or independent of gateways. A change that restricts a volume to one gateway succeeds only when
+  /// the others are fenced.
   CompletableFuture<Ack> submit(ClusterAdminRequest.Submit request) {
     long start = term.nanos();
     return retryWhileBusy(
-        () ->
-            ifBusy(
-                commit(request),
-                _ ->
-                    recall(volumesToDetach(request.change()), start)
-                        .thenCompose(_ -> commitDrained(request))),
-        start);
+            () ->
+                ifBusy(
+                    commit(request),
+                    _ ->
+                        recall(volumesToDetach(request.change()), start)
+                            .thenCompose(_ -> commitDrained(request))),
+            start)
+        .thenCompose(_ ->
+            ClusterFutures.all(
+                request
+                    .change()
+                    .restrictedVolumes()
+                    .map(leaseManager::awaitExcludedFenced)
+                    .toList()));
   }
 
   /// Commits a command that is rejected with `BUSY` while the volume is leased, recalling the lease

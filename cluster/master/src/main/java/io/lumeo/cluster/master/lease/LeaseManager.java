@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.naming.VolumeTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// A gateway measures its lease from when it sent the renewal. The leader measures from its
 /// arrival, and waits 20% longer to allow for clock drift. A lease that this leader has not renewed
 /// is measured from when it was first seen, which is after all renewals by earlier leaders.
+///
+/// If a volume's tag names one gateway, the leader neither grants nor renews the lease of another.
 public final class LeaseManager {
   private static final Logger LOG = System.getLogger(LeaseManager.class.getName());
   private static final int MAX_SLOTS = 4096;
@@ -122,6 +125,15 @@ public final class LeaseManager {
       VolumeMetadata volume, MasterRequest.AcquireLease request) {
     var uuid = volume.uuid();
     var gateway = request.gateway();
+    if (isExcluded(uuid, gateway.node())) {
+      return ClusterException.failure(
+          Code.REFUSED,
+          "volume %s is attached to %s, so gateway %s cannot serve it; attach it to this node first"
+              .formatted(
+                  volume.name(),
+                  VolumeTags.attachedToIn(volume.tags()).orElse("another node"),
+                  gateway.node()));
+    }
     var command =
         new ClusterMetadataCommand.GrantLease(
             uuid,
@@ -196,11 +208,41 @@ public final class LeaseManager {
     if (lease.epoch() == 0) {
       return isHeld(lease);
     }
-    if (!isHeld(lease) || track(lease).revoked) {
+    if (!isHeld(lease) || track(lease).revoked || hasExcludedHolder(lease.volume())) {
       return false;
     }
     track(lease).renewedNanos = term.nanos();
     return true;
+  }
+
+  /// Completes when no gateway that the volume's tag excludes can read or write it. Fails with
+  /// `BUSY` if that takes longer than a takeover should.
+  public CompletableFuture<Ack> awaitExcludedFenced(String uuid) {
+    return term.awaitCondition(
+            () ->
+                state.lease(uuid).isPresent()
+                    ? !hasExcludedHolder(uuid)
+                    : unfencedExtents(uuid).findAny().isEmpty(),
+            expiry.plus(term.timings().down()))
+        .thenCompose(fenced ->
+            fenced
+                ? ClusterFutures.done()
+                : ClusterException.failure(
+                    Code.BUSY,
+                    "the tag is set, but the previous gateway is not fenced yet: "
+                        + busyError(state.volume(uuid).orElseThrow()).getMessage()));
+  }
+
+  private boolean hasExcludedHolder(String uuid) {
+    return state.lease(uuid).filter(holder -> isExcluded(uuid, holder.gateway())).isPresent();
+  }
+
+  private boolean isExcluded(String uuid, String gateway) {
+    return state
+        .volume(uuid)
+        .flatMap(volume -> VolumeTags.attachedToIn(volume.tags()))
+        .filter(node -> !node.equals(gateway))
+        .isPresent();
   }
 
   public CompletableFuture<Ack> release(VolumeLease lease) {
