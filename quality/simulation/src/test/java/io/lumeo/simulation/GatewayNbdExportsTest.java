@@ -107,6 +107,24 @@ class GatewayNbdExportsTest {
   }
 
   @Test
+  void theConnectionsOfAStandbyReadThroughTheHolderAndTakeOverTogether() throws Exception {
+    beside(() -> {
+      try (var source = NbdClient.connect(addresses.getFirst(), "data");
+          var one = NbdClient.connect(addresses.getLast(), "data");
+          var other = NbdClient.connect(addresses.getLast(), "data")) {
+        var _ = write(source, 0, 3 * EXTENT, 1);
+        source.flush();
+        assertThat(read(one, 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
+
+        var _ = write(one, 0, BLOCK, 2);
+
+        assertThat(read(other, 0, BLOCK)).isEqualTo(filled(BLOCK, 2));
+        assertThatThrownBy(() -> write(source, 0, BLOCK, 3)).isInstanceOf(IOException.class);
+      }
+    });
+  }
+
+  @Test
   void aRefusalSaysWhy() throws Exception {
     var _ = cluster.attach("gateway-1", "data");
 

@@ -3,9 +3,9 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
+import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -24,14 +24,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Offsets and lengths are in bytes. Results complete on the gateway's loop and fail with a
 /// [ClusterException]: `NO_SPACE`, `DAMAGED`, `INVALID` outside the volume, `REFUSED` for a change
-/// to a snapshot, and `LEASE_LOST` if the lease expired and another attachment or a rollback
-/// intervened. While replicas or masters are unavailable, changes wait indefinitely and reads for
-/// two minutes.
+/// to a snapshot, and `LEASE_LOST` after a handover, or if the lease expired and another attachment
+/// or a rollback intervened. While replicas or masters are unavailable, changes wait indefinitely
+/// and reads for two minutes.
 ///
 /// Thread-safe.
 public final class AttachedVolume {
+  private static final System.Logger LOG = System.getLogger(AttachedVolume.class.getName());
+
   /// The maximum payload of a message: 1 MiB with 256 KiB blocks.
-  private static final int MESSAGE_BLOCKS = 4;
+  static final int MESSAGE_BLOCKS = 4;
 
   private final GatewayContext context;
   private final GatewayLease lease;
@@ -40,11 +42,19 @@ public final class AttachedVolume {
   private final VolumeReader reader;
   private final WriteAdmissionController admission;
   private final boolean readOnly;
+  private final @Nullable Long branch;
   private volatile long sizeBytes;
   private volatile String name;
   private boolean pinned;
   private int users;
   private boolean detaching;
+  private long changes;
+
+  /// Whether a client has made a change since a client last asked for a flush.
+  private boolean unflushed;
+
+  /// The failure of all new requests once a handover has begun.
+  private @Nullable ClusterException handedOver;
 
   AttachedVolume(
       GatewayContext context,
@@ -57,6 +67,7 @@ public final class AttachedVolume {
     this.reader = new VolumeReader(context, lease, table, writers);
     this.admission = new WriteAdmissionController(context, memory, new AdmissionTarget());
     this.readOnly = granted.readOnly();
+    this.branch = granted.branch();
     this.name = granted.name();
     this.pinned = granted.pinned();
     lease.setWitness(this::witness);
@@ -124,22 +135,19 @@ public final class AttachedVolume {
 
   /// Makes the completed changes of all clients durable.
   public CompletableFuture<Ack> flush() {
-    return runInRange(0, 0, this::flushAll);
+    return clientFlush(this::flushAll);
   }
 
   /// Like [#flush], but skips extents whose replicas are all on datanodes with `wal_sync_mode:
   /// async`. The gateway retains their changes until its background flush, within four heartbeats,
   /// so they are lost only if it fails together with those datanodes.
   public CompletableFuture<Ack> flushUnlessAsync() {
-    return runInRange(
-        0,
-        0,
-        () ->
-            context.all(
-                List.copyOf(writers.values()).stream()
-                    .filter(writer -> !context.datanodes().areAllAsync(writer.slot()))
-                    .map(ExtentWriter::flush)
-                    .toList()));
+    return clientFlush(() ->
+        context.all(
+            List.copyOf(writers.values()).stream()
+                .filter(writer -> !context.datanodes().areAllAsync(writer.slot()))
+                .map(ExtentWriter::flush)
+                .toList()));
   }
 
   /// A [#write] that is as durable as [#flushUnlessAsync] makes it.
@@ -190,8 +198,13 @@ public final class AttachedVolume {
     return context.onLoop(this::releaseLease);
   }
 
-  ExtentGeometry geometry() {
-    return context.geometry();
+  @Nullable Long branch() {
+    return branch;
+  }
+
+  /// Whether a client has submitted a change.
+  boolean isChanged() {
+    return changes > 0;
   }
 
   GatewayLease heldLease() {
@@ -234,6 +247,50 @@ public final class AttachedVolume {
     return context.then(drain(List.of()), _ -> releaseLease());
   }
 
+  /// Serves a standby gateway, whose flushes do not reach this one. The data is therefore flushed
+  /// first.
+  CompletableFuture<MemorySegment> readDurably(long offset, int lengthBytes) {
+    return context.then(
+        read(offset, lengthBytes),
+        bytes ->
+            lengthBytes == 0
+                ? CompletableFuture.completedFuture(bytes)
+                : runInRange(0, 0, this::flushAll).thenApply(_ -> bytes));
+  }
+
+  /// Releases the lease if the clients behave like the source of a live migration after the
+  /// switchover: they have flushed, and write no more.
+  CompletableFuture<Ack> handOver() {
+    if (isDetaching()) {
+      return lease.released();
+    }
+    long before = changes;
+    var result = new CompletableFuture<Ack>();
+    context
+        .loop()
+        .schedule(
+            context.timings().heartbeat(), () -> context.forward(handOverIfIdle(before), result));
+    return result;
+  }
+
+  private CompletableFuture<Ack> handOverIfIdle(long changesBefore) {
+    if (isDetaching()) {
+      return lease.released();
+    }
+    if (changes != changesBefore || unflushed) {
+      return ClusterException.failure(
+          changes != changesBefore ? Code.REFUSED : Code.BUSY,
+          "volume %s is being written through another gateway; stop that client first"
+              .formatted(name));
+    }
+    handedOver =
+        new ClusterException(
+            Code.LEASE_LOST,
+            "volume %s was handed over to a client of another gateway; reconnect".formatted(name));
+    LOG.log(Level.INFO, "handing volume {0} over to another gateway", name);
+    return drainAndRelease();
+  }
+
   private CompletableFuture<Ack> releaseLease() {
     lease.release(
         new ClusterException(Code.LEASE_LOST, "volume %s is detached; reconnect".formatted(name)));
@@ -259,6 +316,9 @@ public final class AttachedVolume {
   private <T> CompletableFuture<T> runInRange(
       long offset, long lengthBytes, Supplier<CompletableFuture<T>> work) {
     return context.onLoop(() -> {
+      if (handedOver != null) {
+        return CompletableFuture.failedFuture(handedOver);
+      }
       if (hasEnded()) {
         return CompletableFuture.failedFuture(lease.ended().resultNow());
       }
@@ -285,6 +345,8 @@ public final class AttachedVolume {
             return ClusterException.failure(
                 Code.REFUSED, "%s is a read-only snapshot; clone it to write".formatted(name));
           }
+          changes++;
+          unflushed = true;
           var parts = new ArrayList<CompletableFuture<Ack>>(1);
           for (var piece : ExtentRange.split(context.geometry(), offset, lengthBytes, maxBlocks)) {
             parts.add(submit(new PendingWrite(piece, content.apply(piece))));
@@ -300,6 +362,16 @@ public final class AttachedVolume {
     }
     admission.add(change);
     return change.acknowledged;
+  }
+
+  private CompletableFuture<Ack> clientFlush(Supplier<CompletableFuture<Ack>> flush) {
+    return runInRange(
+        0,
+        0,
+        () -> {
+          unflushed = false;
+          return flush.get();
+        });
   }
 
   private CompletableFuture<Ack> flushAll() {

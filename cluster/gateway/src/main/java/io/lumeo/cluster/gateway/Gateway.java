@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -29,10 +30,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A node that serves the volumes of a cluster. It acquires and renews their leases and handles the
-/// masters' requests.
+/// requests of masters and standby gateways.
 ///
 /// [#handle] is called on the loop; all other methods are thread-safe.
 public final class Gateway implements RpcHandler {
@@ -61,6 +63,9 @@ public final class Gateway implements RpcHandler {
 
   /// The volumes whose leases are held or being released, by uuid.
   private final SortedMap<String, AttachedVolume> volumes = new TreeMap<>();
+
+  /// The volumes that clients have opened with [#openAsync], by uuid.
+  private final Map<String, MigratableVolume> opened = new HashMap<>();
 
   /// Completes when the latest attach attempt ends. Attempts are serialized because two names may
   /// refer to one volume, and a second `AcquireLease` would end the first lease.
@@ -101,24 +106,25 @@ public final class Gateway implements RpcHandler {
   /// @throws io.lumeo.block.StorageException.Busy if another gateway still serves it after four
   ///   lease times
   public ReplicatedVolume attach(String volume) throws IOException {
-    var attached = attachAsync(volume);
-    try {
-      return new ReplicatedVolume(GatewayFutures.await(attached), settings.timings());
-    } catch (InterruptedIOException e) {
-      var _ = attached.thenCompose(AttachedVolume::detach);
-      throw e;
-    }
+    return await(retrying(() -> locate(volume, false)).thenApply(found -> wrap(found, false)));
+  }
+
+  /// Like [#attach], but succeeds while another gateway serves the volume; see [MigratableVolume].
+  ReplicatedVolume open(String volume) throws IOException {
+    return await(openAsync(volume));
   }
 
   /// Like [#attach], for asynchronous I/O; fails with `NOT_FOUND` or `BUSY`. All callers get the
   /// same object for a volume, and each must detach it once.
   public CompletableFuture<AttachedVolume> attachAsync(String volume) {
-    var result = new CompletableFuture<AttachedVolume>();
-    long timeoutNanos = 4 * settings.timings().lease().toNanos();
-    context
-        .loop()
-        .execute(() -> enqueueAttach(volume, 0, context.loop().nanos() + timeoutNanos, result));
-    return result;
+    return retrying(() -> locate(volume, false))
+        .thenApply(location -> ((LeaseLocation.Local) location).volume());
+  }
+
+  /// Like [#attachAsync], but succeeds while another gateway serves the volume. Each caller must
+  /// close the result once.
+  public CompletableFuture<MigratableVolume> openAsync(String volume) {
+    return retrying(() -> context.then(locate(volume, true), this::probe).thenApply(this::share));
   }
 
   /// The volumes and snapshots that can be attached, as far as any master knows.
@@ -152,11 +158,25 @@ public final class Gateway implements RpcHandler {
       case GatewayRequest.DrainExtents(var lease, var pids) ->
           withLease(lease, volume -> volume.drain(pids));
       case GatewayRequest.RecallLease(var lease) -> withLease(lease, this::recall);
+      case GatewayRequest.ReadVolume(var lease, long offset, int lengthBytes) ->
+          withLease(lease, volume -> volume.readDurably(offset, lengthBytes))
+              .thenApply(DatanodeRequest.DataReply::new);
+      case GatewayRequest.HandOverLease(var lease) -> withLease(lease, AttachedVolume::handOver);
     };
   }
 
-  private CompletableFuture<Ack> withLease(
-      VolumeLease lease, Function<AttachedVolume, CompletableFuture<Ack>> work) {
+  private ReplicatedVolume await(CompletableFuture<MigratableVolume> opening) throws IOException {
+    try {
+      return new ReplicatedVolume(
+          GatewayFutures.await(opening), settings.geometry(), settings.timings());
+    } catch (InterruptedIOException e) {
+      var _ = opening.thenCompose(MigratableVolume::close);
+      throw e;
+    }
+  }
+
+  private <T> CompletableFuture<T> withLease(
+      VolumeLease lease, Function<AttachedVolume, CompletableFuture<T>> work) {
     var volume = volumes.get(lease.volume());
     if (volume != null && volume.heldLease().isCurrent(lease)) {
       return work.apply(volume);
@@ -177,39 +197,90 @@ public final class Gateway implements RpcHandler {
             .formatted(volume.name(), settings.node()));
   }
 
-  private void enqueueAttach(
-      String volume, int attempts, long deadline, CompletableFuture<AttachedVolume> result) {
-    var before = lastAttach;
-    var turn = new CompletableFuture<Ack>();
-    lastAttach = turn;
+  /// Repeats an attempt on the loop while it fails temporarily, for up to four lease times.
+  private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt) {
+    var result = new CompletableFuture<T>();
+    context.loop().execute(() -> retry(attempt, 0, context.attachDeadline(), result));
+    return result;
+  }
+
+  private <T> void retry(
+      Supplier<CompletableFuture<T>> attempt,
+      int attempts,
+      long deadline,
+      CompletableFuture<T> result) {
     context
         .loop()
         .onComplete(
-            context.then(before, _ -> findOrAcquire(volume)),
-            attached -> {
-              turn.complete(Ack.OK);
-              result.complete(attached);
-            },
+            attempt.get(),
+            result::complete,
             failure -> {
-              turn.complete(Ack.OK);
-              boolean retriable =
-                  switch (failure.code()) {
-                    case BUSY, UNREACHABLE, NOT_LEADER, LEASE_LOST -> true;
-                    default -> false;
-                  };
-              if (retriable && context.loop().nanos() - deadline < 0) {
+              if (GatewayContext.isTemporary(failure) && context.loop().nanos() - deadline < 0) {
                 context.retryLater(
                     Math.min(attempts + 1, 4),
-                    () -> enqueueAttach(volume, attempts + 1, deadline, result));
+                    () -> retry(attempt, attempts + 1, deadline, result));
               } else {
                 result.completeExceptionally(failure);
               }
             });
   }
 
+  /// Fails unless the holder can serve a standby, so that a migration that cannot work fails before
+  /// its switchover.
+  private CompletableFuture<LeaseLocation> probe(LeaseLocation location) {
+    if (!(location instanceof LeaseLocation.Remote holder)) {
+      return CompletableFuture.completedFuture(location);
+    }
+    var request = new GatewayRequest.ReadVolume(holder.lease(), 0, 0);
+    return context
+        .network()
+        .call(holder.address(), request, settings.timings().heartbeat())
+        .thenApply(_ -> location)
+        .exceptionallyCompose(failure ->
+            ClusterException.failure(
+                Code.BUSY,
+                "volume %s is in use at the gateway on %s, which cannot share it: %s"
+                    .formatted(
+                        holder.name(),
+                        holder.address(),
+                        ClusterException.of(failure).getMessage())));
+  }
+
+  /// All connections to a volume share one object, so that they take the lease and lose it
+  /// together.
+  private MigratableVolume share(LeaseLocation location) {
+    if (location.lease().epoch() == 0) {
+      return wrap(location, false); // a snapshot
+    }
+    var uuid = location.lease().volume();
+    var volume = opened.get(uuid);
+    if (volume != null && volume.canShare(location)) {
+      volume.retain(location);
+      return volume;
+    }
+    var created = wrap(location, true);
+    opened.put(uuid, created);
+    context.loop().onComplete(created.closed(), _ -> opened.remove(uuid, created), _ -> {});
+    return created;
+  }
+
+  private MigratableVolume wrap(LeaseLocation location, boolean mayStandBy) {
+    var uuid = location.lease().volume();
+    return new MigratableVolume(context, location, mayStandBy, () -> locate(uuid, true));
+  }
+
+  private CompletableFuture<LeaseLocation> locate(String volume, boolean standby) {
+    var before = lastAttach;
+    var turn = new CompletableFuture<Ack>();
+    lastAttach = turn;
+    return context
+        .then(before, _ -> findOrAcquire(volume, standby))
+        .whenComplete((_, _) -> turn.complete(Ack.OK));
+  }
+
   /// Renews first, to learn of renames and lost leases. Clients can connect to attached volumes
   /// even without masters.
-  private CompletableFuture<AttachedVolume> findOrAcquire(String name) {
+  private CompletableFuture<LeaseLocation> findOrAcquire(String name, boolean standby) {
     if (stopped) {
       return ClusterException.failure(
           Code.REFUSED,
@@ -223,12 +294,25 @@ public final class Gateway implements RpcHandler {
               return join(volume);
             }
           }
-          var request = new MasterRequest.AcquireLease(status(), name, ++attachments);
-          return context.then(context.callMaster(request), this::onGranted);
+          var request = new MasterRequest.AcquireLease(status(), name, ++attachments, 0, standby);
+          return context.then(
+              context.callMaster(request),
+              reply -> {
+                var address = reply.holderAddress();
+                return address == null
+                    ? onGranted(reply)
+                    : CompletableFuture.completedFuture(
+                        new LeaseLocation.Remote(
+                            reply.lease(),
+                            reply.name(),
+                            reply.sizeBytes(),
+                            reply.branch(),
+                            address));
+              });
         });
   }
 
-  private CompletableFuture<AttachedVolume> join(AttachedVolume volume) {
+  private CompletableFuture<LeaseLocation> join(AttachedVolume volume) {
     if (volume.isDetaching()) {
       return ClusterException.failure(
           Code.BUSY,
@@ -240,10 +324,10 @@ public final class Gateway implements RpcHandler {
           Code.BUSY, "the lease of volume %s has expired; try again".formatted(volume.name()));
     }
     volume.retain();
-    return CompletableFuture.completedFuture(volume);
+    return CompletableFuture.completedFuture(new LeaseLocation.Local(volume));
   }
 
-  private CompletableFuture<AttachedVolume> onGranted(MasterRequest.VolumeAttachment attachment) {
+  private CompletableFuture<LeaseLocation> onGranted(MasterRequest.VolumeAttachment attachment) {
     var volume =
         new AttachedVolume(
             context,
@@ -255,7 +339,7 @@ public final class Gateway implements RpcHandler {
     if (attachment.lease().epoch() != 0) {
       register(volume);
     }
-    var result = new CompletableFuture<AttachedVolume>();
+    var result = new CompletableFuture<LeaseLocation>();
     context
         .loop()
         .onComplete(

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.Ack;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterRequest;
 import io.lumeo.cluster.protocol.ClusterTimeouts;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -38,6 +39,11 @@ record GatewayContext(
     loop.schedule(timings.heartbeat().multipliedBy(Math.min(attempts, 20)).dividedBy(20), retry);
   }
 
+  /// The time until which a client that asks now waits for another gateway's lease.
+  long attachDeadline() {
+    return loop.nanos() + 4 * timings.lease().toNanos();
+  }
+
   /// Chains `next` after `first` on the loop.
   <A, B> CompletableFuture<B> then(
       CompletableFuture<A> first, Function<A, CompletableFuture<B>> next) {
@@ -62,6 +68,14 @@ record GatewayContext(
   CompletableFuture<Ack> all(List<? extends CompletableFuture<?>> parts) {
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(_ -> Ack.OK);
+  }
+
+  /// Whether another attempt to attach a volume may succeed.
+  static boolean isTemporary(ClusterException failure) {
+    return switch (failure.code()) {
+      case BUSY, UNREACHABLE, NOT_LEADER, LEASE_LOST -> true;
+      default -> false;
+    };
   }
 
   static CompletableFuture<Ack> done() {

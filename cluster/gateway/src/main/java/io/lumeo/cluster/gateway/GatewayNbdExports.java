@@ -14,9 +14,8 @@ import java.util.List;
 
 /// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
-/// All connections to a volume share one attachment, so a flush on any covers them all. A client of
-/// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
-/// name if there is none. Thread-safe.
+/// All connections to a volume share one attachment, so a flush on any covers them all. A client
+/// may open a volume that another gateway serves; see [MigratableVolume]. Thread-safe.
 public final class GatewayNbdExports implements NbdExportProvider {
   private final Gateway gateway;
 
@@ -49,7 +48,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
   /// is attached can thus connect while no master answers.
   private ReplicatedVolume attach(String name) throws IOException {
     try {
-      var volume = gateway.attach(name);
+      var volume = gateway.open(name);
       if (!volume.isReadOnly() || !volume.name().equals(name)) {
         return volume;
       }
@@ -60,7 +59,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
     var names =
         new NbdExportNameResolver(
             GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
-    return gateway.attach(names.find(name).map(VolumeRef::uuid).orElse(name));
+    return gateway.open(names.find(name).map(VolumeRef::uuid).orElse(name));
   }
 
   private static String describe(boolean snapshot) {

@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe; must not be called on the gateway's loop.
 
 public final class ReplicatedVolume implements BlockDevice {
-  private final AttachedVolume volume;
+  private final MigratableVolume volume;
   private final ExtentGeometry geometry;
   private final Duration closeTimeout;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean honorsAsyncWal;
 
-  ReplicatedVolume(AttachedVolume volume, ClusterTimeouts timings) {
+  ReplicatedVolume(MigratableVolume volume, ExtentGeometry geometry, ClusterTimeouts timings) {
     this.volume = volume;
-    this.geometry = volume.geometry();
+    this.geometry = geometry;
     this.closeTimeout = timings.down();
   }
 
@@ -75,7 +75,8 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
-    GatewayFutures.await(volume.write(offset, copy(source), false));
+    var data = copy(source);
+    GatewayFutures.await(volume.change(attached -> attached.write(offset, data, false)));
   }
 
   @Override
@@ -83,27 +84,31 @@ public final class ReplicatedVolume implements BlockDevice {
     checkChange(offset, source.byteSize());
     var data = copy(source);
     GatewayFutures.await(
-        honorsAsyncWal
-            ? volume.writeThroughUnlessAsync(offset, data)
-            : volume.write(offset, data, true));
+        volume.change(attached ->
+            honorsAsyncWal
+                ? attached.writeThroughUnlessAsync(offset, data)
+                : attached.write(offset, data, true)));
   }
 
   @Override
   public void flush() throws IOException {
     check(0, 0);
-    GatewayFutures.await(honorsAsyncWal ? volume.flushUnlessAsync() : volume.flush());
+    GatewayFutures.await(
+        volume.flush(honorsAsyncWal ? AttachedVolume::flushUnlessAsync : AttachedVolume::flush));
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(volume.trim(offset, lengthBytes));
+    GatewayFutures.await(volume.change(attached -> attached.trim(offset, lengthBytes)));
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, WriteZeroesMode mode) throws IOException {
     checkChange(offset, lengthBytes);
-    GatewayFutures.await(volume.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH));
+    GatewayFutures.await(
+        volume.change(
+            attached -> attached.zero(offset, lengthBytes, mode == WriteZeroesMode.MAY_PUNCH)));
   }
 
   /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which
@@ -147,7 +152,7 @@ public final class ReplicatedVolume implements BlockDevice {
     if (closed.compareAndSet(false, true)) {
       GatewayFutures.await(
           volume
-              .detach()
+              .close()
               .exceptionally(_ -> Ack.OK)
               .completeOnTimeout(Ack.OK, closeTimeout.toNanos(), TimeUnit.NANOSECONDS));
     }

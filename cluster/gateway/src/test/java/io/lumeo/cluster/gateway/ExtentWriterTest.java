@@ -27,7 +27,8 @@ class ExtentWriterTest {
   @BeforeEach
   void open() {
     var grant =
-        new MasterRequest.VolumeAttachment(new VolumeLease("v", 1), "v", 4096, false, false);
+        new MasterRequest.VolumeAttachment(
+            new VolumeLease("v", 1), "v", 4096, false, false, 0L, null);
     var lease =
         new GatewayLease(
             gateway.context,

@@ -60,6 +60,7 @@ class GatewayLeaseTest {
   }
 
   private static MasterRequest.VolumeAttachment grant(long epoch) {
-    return new MasterRequest.VolumeAttachment(new VolumeLease("v", epoch), "v", 4096, false, false);
+    return new MasterRequest.VolumeAttachment(
+        new VolumeLease("v", epoch), "v", 4096, false, false, 0L, null);
   }
 }

@@ -162,6 +162,12 @@ public final class ClusterState {
     return row == null ? 0 : row.resumableEpoch;
   }
 
+  /// Returns the command index of a volume's last rollback, or 0.
+  public long branch(String uuid) {
+    var row = tables.volumes.get(uuid);
+    return row == null ? 0 : row.branch;
+  }
+
   public List<LeaseHolder> leases() {
     return List.copyOf(tables.leases.values());
   }

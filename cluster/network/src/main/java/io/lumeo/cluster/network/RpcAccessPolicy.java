@@ -27,7 +27,11 @@ final class RpcAccessPolicy {
     var role = from.role();
     boolean gateway = role == GATEWAY || role == ADMIN;
     return switch (request) {
-      case DatanodeRequest.Mutation _, DatanodeRequest.Flush _ -> gateway;
+      case DatanodeRequest.Mutation _,
+          DatanodeRequest.Flush _,
+          GatewayRequest.ReadVolume _,
+          GatewayRequest.HandOverLease _ ->
+          gateway;
       case DatanodeRequest.PrepareReplicas _,
           DatanodeRequest.Resync _,
           DatanodeRequest.ResyncFragment _,

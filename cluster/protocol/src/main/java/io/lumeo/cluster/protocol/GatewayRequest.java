@@ -2,7 +2,7 @@ package io.lumeo.cluster.protocol;
 
 import java.util.List;
 
-/// A request from a master to a gateway.
+/// A request to the gateway that holds a lease, from a master or from a standby gateway.
 public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<R> {
   /// Flushes and closes open extents, and replies when they are closed. New writes reopen them,
   /// which the master delays as long as it needs them closed.
@@ -12,4 +12,14 @@ public sealed interface GatewayRequest<R extends Record> extends ClusterRequest<
 
   /// Releases a lease. Fails with `BUSY` if a client is using the volume.
   record RecallLease(VolumeLease lease) implements GatewayRequest<Ack> {}
+
+  /// Reads for a standby gateway, and replies when the data is durable. A read of no bytes tests
+  /// the connection.
+  record ReadVolume(VolumeLease lease, long offset, int lengthBytes)
+      implements GatewayRequest<DatanodeRequest.DataReply> {}
+
+  /// Releases a lease for a standby gateway, although clients are connected. The holder first
+  /// watches them for one heartbeat. Fails with `REFUSED` if they write in that time, and with
+  /// `BUSY` if they have not flushed their last write.
+  record HandOverLease(VolumeLease lease) implements GatewayRequest<Ack> {}
 }

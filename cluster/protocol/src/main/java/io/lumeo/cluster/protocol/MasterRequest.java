@@ -64,16 +64,36 @@ public sealed interface MasterRequest<R extends Record> extends ClusterRequest<R
   ///   the same process
   /// @param resumeEpoch 0, or the first epoch of an attachment whose lease has expired. Fails with
   ///   `LEASE_LOST` if the volume has since been attached or rolled back.
-  record AcquireLease(GatewayStatus gateway, String volume, long attachment, long resumeEpoch)
+  /// @param standby true to get another gateway's lease and address instead of `BUSY`
+  record AcquireLease(
+      GatewayStatus gateway,
+      String volume,
+      long attachment,
+      long resumeEpoch,
+      @Nullable Boolean standby)
       implements MasterRequest<VolumeAttachment> {
+    public AcquireLease(GatewayStatus gateway, String volume, long attachment, long resumeEpoch) {
+      this(gateway, volume, attachment, resumeEpoch, null);
+    }
+
     /// Creates a request for a new attachment.
     public AcquireLease(GatewayStatus gateway, String volume, long attachment) {
       this(gateway, volume, attachment, 0);
     }
   }
 
+  /// A lease and the attributes of its volume.
+  ///
+  /// @param branch changes with every rollback; null from a master of protocol 1.1
+  /// @param holderAddress null if the lease is the receiver's, otherwise the address of its gateway
   record VolumeAttachment(
-      VolumeLease lease, String name, long sizeBytes, boolean readOnly, boolean pinned) {}
+      VolumeLease lease,
+      String name,
+      long sizeBytes,
+      boolean readOnly,
+      boolean pinned,
+      @Nullable Long branch,
+      @Nullable String holderAddress) {}
 
   /// Releases a lease. Extents that are still open are recovered.
   record ReleaseLease(VolumeLease lease) implements MasterRequest<Ack> {}

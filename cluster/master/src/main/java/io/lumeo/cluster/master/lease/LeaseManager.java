@@ -107,7 +107,9 @@ public final class LeaseManager {
     }
     if (!holder.gateway().equals(gateway.node()) || holder.incarnation() != gateway.incarnation()) {
       term.runInBackground(recall(holder));
-      return grant(volume, request);
+      return mayStandBy(request, holder)
+          ? completedFuture(attachment(holder.lease(), holder.address()))
+          : grant(volume, request);
     }
     if (request.attachment() > holder.attachment()) {
       // A newer attachment shows that the holder has finished with the old lease.
@@ -119,6 +121,15 @@ public final class LeaseManager {
             Code.STALE,
             "this request is out of date: gateway %s has since reattached volume %s"
                 .formatted(gateway.node(), volume.name()));
+  }
+
+  /// An embedded gateway has no address, so it cannot serve a standby.
+  private boolean mayStandBy(MasterRequest.AcquireLease request, LeaseHolder holder) {
+    var node = request.gateway().node();
+    return Boolean.TRUE.equals(request.standby())
+        && !holder.gateway().equals(node)
+        && !holder.address().isEmpty()
+        && !isExcluded(holder.lease().volume(), node);
   }
 
   private CompletableFuture<MasterRequest.VolumeAttachment> grant(
@@ -351,9 +362,20 @@ public final class LeaseManager {
   }
 
   private MasterRequest.VolumeAttachment attachment(VolumeLease lease) {
+    return attachment(lease, null);
+  }
+
+  private MasterRequest.VolumeAttachment attachment(
+      VolumeLease lease, @Nullable String holderAddress) {
     var volume = state.volume(lease.volume()).orElseThrow();
     return new MasterRequest.VolumeAttachment(
-        lease, volume.name(), volume.sizeBytes(), volume.snapshot(), volume.options().pinned());
+        lease,
+        volume.name(),
+        volume.sizeBytes(),
+        volume.snapshot(),
+        volume.options().pinned(),
+        state.branch(volume.uuid()),
+        holderAddress);
   }
 
   private static <T> CompletableFuture<T> leaseLost() {

@@ -1,0 +1,44 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.VolumeLease;
+import org.jspecify.annotations.Nullable;
+
+/// The gateway that holds a volume's lease, and the attributes of the volume.
+sealed interface LeaseLocation {
+  VolumeLease lease();
+
+  String name();
+
+  long sizeBytes();
+
+  /// Changes with every rollback; null if the masters do not report it.
+  @Nullable Long branch();
+
+  /// This gateway. The receiver must detach the volume once.
+  record Local(AttachedVolume volume) implements LeaseLocation {
+    @Override
+    public VolumeLease lease() {
+      return volume.lease();
+    }
+
+    @Override
+    public String name() {
+      return volume.name();
+    }
+
+    @Override
+    public long sizeBytes() {
+      return volume.sizeBytes();
+    }
+
+    @Override
+    public @Nullable Long branch() {
+      return volume.branch();
+    }
+  }
+
+  /// The gateway at `address`.
+  record Remote(
+      VolumeLease lease, String name, long sizeBytes, @Nullable Long branch, String address)
+      implements LeaseLocation {}
+}
