@@ -55,6 +55,16 @@ class LiveMigrationTest {
   }
 
   @Test
+  void aStandbyReadsOnlyDurableData() throws IOException {
+    cluster.await(write(source, 2));
+    assertFilled(open("gateway-2"), 2);
+
+    cluster.names().forEach(cluster::restart);
+
+    assertFilled(open("gateway-2"), 2);
+  }
+
+  @Test
   void theFirstWriteTakesTheLeaseAndFencesTheSource() throws IOException {
     var destination = open("gateway-2");
     writeAndFlush(source, 2);

@@ -63,6 +63,7 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
   Class<?> history() {
     return switch (rule) {
       case "linearizable reads" -> LinearizableReadSimulation.class;
+      case "handover", "attachment tag" -> MigrationModelTest.class;
       case "restore" -> RestoreSimulation.class;
       case "file garbage collection", "erasure coding", "upgrade" -> FileSimulation.class;
       default -> VolumeSimulation.class;

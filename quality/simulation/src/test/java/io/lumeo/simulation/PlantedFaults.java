@@ -77,6 +77,19 @@ final class PlantedFaults {
                   "long until = sentNanos +",
                   "long until = context.loop().nanos() +")),
           fault(
+              "handover",
+              "a client that has written takes the lease back",
+              new Edit("gateway/MigratableVolume", "&& !volume.isChanged()", "")),
+          fault(
+              "handover",
+              "a standby ignores a rollback",
+              new Edit(
+                  "gateway/MigratableVolume", "!Objects.equals(branch, found.branch())", "false")),
+          fault(
+              "attachment tag",
+              "an excluded gateway is not fenced when the change returns",
+              new Edit("master/lease/LeaseManager", "? !hasExcludedHolder(uuid)", "? true")),
+          fault(
               "linearizable reads",
               "a follower of another leader counts toward the quorum",
               new Edit(

@@ -208,6 +208,10 @@ final class VolumeModel {
     return false;
   }
 
+  long epoch() {
+    return epoch;
+  }
+
   boolean holds(long lease) {
     return lease == epoch;
   }

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.ClusterAdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,18 +34,22 @@ final class VolumeSimulation {
   /// @param answered the requests of clients that succeeded while there were faults
   /// @param destroyed whether the faults hit all replicas of some block, so that nothing could heal
   /// @param mixedRequests those between nodes of different versions
-  record Outcome(int answered, boolean destroyed, int mixedRequests) {}
+  /// @param handovers the requests for a handover that succeeded
+  record Outcome(int answered, boolean destroyed, int mixedRequests, int handovers) {}
 
   private final Random random;
   private final SimulationTrace trace;
   private final SimulatedCluster cluster;
   private final SimulatedVolumeClients clients;
+  private final SimulatedGuests guests;
   private final SimulatedOperator operator;
   private final ClusterFaultInjector faultInjector;
   private final AllowedFailures allowedFailures;
   private final ClusterInvariantChecker inspector;
   private final SimulatedUpgrade upgrade;
+  private boolean migrations;
   private int requests;
+  private int handovers;
 
   private VolumeSimulation(long seed, SimulationTrace trace) {
     this.random = new Random(new SplittableRandom(seed).nextLong());
@@ -67,6 +72,7 @@ final class VolumeSimulation {
     this.inspector = new ClusterInvariantChecker(cluster, allowedFailures);
     this.clients =
         new SimulatedVolumeClients(cluster, random, trace, models, allowedFailures, inspector);
+    this.guests = new SimulatedGuests(cluster, random, trace, models, allowedFailures);
     this.operator = new SimulatedOperator(cluster, random, trace, clients);
     this.faultInjector = new ClusterFaultInjector(cluster, random, trace, allowedFailures, clients);
     this.upgrade = new SimulatedUpgrade(cluster, random, trace, faultInjector);
@@ -79,6 +85,9 @@ final class VolumeSimulation {
       faultInjector.onRequest(from, to, request, service);
       var reply = service.handle(from, request);
       trace.message(from, to, request, reply);
+      if (request instanceof GatewayRequest.HandOverLease) {
+        var _ = reply.thenRun(() -> handovers++);
+      }
       return reply;
     });
     cluster.observe((entry, outcome, state) -> {
@@ -106,6 +115,13 @@ final class VolumeSimulation {
     return history.run();
   }
 
+  /// Runs a seed with [SimulatedGuests] in place of the usual clients.
+  static Outcome runWithMigrations(long seed, SimulationTrace trace) throws IOException {
+    var history = new VolumeSimulation(seed, trace);
+    history.migrations = true;
+    return history.run();
+  }
+
   /// The promise that the history of a seed finds broken, if any.
   static Optional<String> verdict(long seed) {
     try {
@@ -128,7 +144,9 @@ final class VolumeSimulation {
     }
     var first = operator.create();
     cluster.runUntil("the first volume is created", operator::isIdle);
-    clients.attach("gateway-1", first);
+    if (!migrations) {
+      clients.attach("gateway-1", first);
+    }
     cluster.run(Duration.ofMillis(20));
     int faultShare = 2 + random.nextInt(10);
     for (int step = 0; step < STEPS; step++) {
@@ -141,7 +159,7 @@ final class VolumeSimulation {
         inspector.checkState();
       }
     }
-    int answered = clients.answered();
+    int answered = clients.answered() + guests.answered();
     upgrade.awaitRestarts();
     faultInjector.stop();
     try {
@@ -151,15 +169,17 @@ final class VolumeSimulation {
       if (!inspector.isDataDestroyed()) {
         throw e;
       }
-      return new Outcome(answered, true, upgrade.mixedRequests());
+      return new Outcome(answered, true, upgrade.mixedRequests(), handovers);
     }
-    return new Outcome(answered, false, upgrade.mixedRequests());
+    return new Outcome(answered, false, upgrade.mixedRequests(), handovers);
   }
 
   private void step(int faultShare) {
     int dice = random.nextInt(100);
     if (dice < faultShare) {
       faultInjector.injectFault();
+    } else if (dice < 92 && migrations) {
+      guests.step();
     } else if (dice < 92) {
       clients.step();
     } else if (dice < 97) {
@@ -179,6 +199,7 @@ final class VolumeSimulation {
   }
 
   private void heal() throws IOException {
+    await(() -> guests.stop() ? null : "guest requests are still pending");
     await(() -> clients.areIdle() ? null : "client requests are still pending");
     await(() -> operator.isIdle() ? null : "operator requests are still pending");
     clients.readEverywhere();
