@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeLease;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.naming.VolumeTags;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// A gateway measures its lease from when it sent the renewal. The leader measures from its
 /// arrival, and waits 20% longer to allow for clock drift. A lease that this leader has not renewed
 /// is measured from when it was first seen, which is after all renewals by earlier leaders.
+///
+/// If a volume's tag names one gateway, the leader neither grants nor renews the lease of another.
 public final class LeaseManager {
   private static final Logger LOG = System.getLogger(LeaseManager.class.getName());
   private static final int MAX_SLOTS = 4096;
@@ -104,7 +107,9 @@ public final class LeaseManager {
     }
     if (!holder.gateway().equals(gateway.node()) || holder.incarnation() != gateway.incarnation()) {
       term.runInBackground(recall(holder));
-      return grant(volume, request);
+      return mayStandBy(request, holder)
+          ? completedFuture(attachment(holder.lease(), holder.address()))
+          : grant(volume, request);
     }
     if (request.attachment() > holder.attachment()) {
       // A newer attachment shows that the holder has finished with the old lease.
@@ -118,10 +123,28 @@ public final class LeaseManager {
                 .formatted(gateway.node(), volume.name()));
   }
 
+  /// An embedded gateway has no address, so it cannot serve a standby.
+  private boolean mayStandBy(MasterRequest.AcquireLease request, LeaseHolder holder) {
+    var node = request.gateway().node();
+    return Boolean.TRUE.equals(request.standby())
+        && !holder.gateway().equals(node)
+        && !holder.address().isEmpty()
+        && !isExcluded(holder.lease().volume(), node);
+  }
+
   private CompletableFuture<MasterRequest.VolumeAttachment> grant(
       VolumeMetadata volume, MasterRequest.AcquireLease request) {
     var uuid = volume.uuid();
     var gateway = request.gateway();
+    if (isExcluded(uuid, gateway.node())) {
+      return ClusterException.failure(
+          Code.REFUSED,
+          "volume %s is attached to %s, so gateway %s cannot serve it; attach it to this node first"
+              .formatted(
+                  volume.name(),
+                  VolumeTags.attachedToIn(volume.tags()).orElse("another node"),
+                  gateway.node()));
+    }
     var command =
         new ClusterMetadataCommand.GrantLease(
             uuid,
@@ -196,11 +219,41 @@ public final class LeaseManager {
     if (lease.epoch() == 0) {
       return isHeld(lease);
     }
-    if (!isHeld(lease) || track(lease).revoked) {
+    if (!isHeld(lease) || track(lease).revoked || hasExcludedHolder(lease.volume())) {
       return false;
     }
     track(lease).renewedNanos = term.nanos();
     return true;
+  }
+
+  /// Completes when no gateway that the volume's tag excludes can read or write it. Fails with
+  /// `BUSY` if that takes longer than a takeover should.
+  public CompletableFuture<Ack> awaitExcludedFenced(String uuid) {
+    return term.awaitCondition(
+            () ->
+                state.lease(uuid).isPresent()
+                    ? !hasExcludedHolder(uuid)
+                    : unfencedExtents(uuid).findAny().isEmpty(),
+            expiry.plus(term.timings().down()))
+        .thenCompose(fenced ->
+            fenced
+                ? ClusterFutures.done()
+                : ClusterException.failure(
+                    Code.BUSY,
+                    "the tag is set, but the previous gateway is not fenced yet: "
+                        + busyError(state.volume(uuid).orElseThrow()).getMessage()));
+  }
+
+  private boolean hasExcludedHolder(String uuid) {
+    return state.lease(uuid).filter(holder -> isExcluded(uuid, holder.gateway())).isPresent();
+  }
+
+  private boolean isExcluded(String uuid, String gateway) {
+    return state
+        .volume(uuid)
+        .flatMap(volume -> VolumeTags.attachedToIn(volume.tags()))
+        .filter(node -> !node.equals(gateway))
+        .isPresent();
   }
 
   public CompletableFuture<Ack> release(VolumeLease lease) {
@@ -309,9 +362,20 @@ public final class LeaseManager {
   }
 
   private MasterRequest.VolumeAttachment attachment(VolumeLease lease) {
+    return attachment(lease, null);
+  }
+
+  private MasterRequest.VolumeAttachment attachment(
+      VolumeLease lease, @Nullable String holderAddress) {
     var volume = state.volume(lease.volume()).orElseThrow();
     return new MasterRequest.VolumeAttachment(
-        lease, volume.name(), volume.sizeBytes(), volume.snapshot(), volume.options().pinned());
+        lease,
+        volume.name(),
+        volume.sizeBytes(),
+        volume.snapshot(),
+        volume.options().pinned(),
+        state.branch(volume.uuid()),
+        holderAddress);
   }
 
   private static <T> CompletableFuture<T> leaseLost() {
