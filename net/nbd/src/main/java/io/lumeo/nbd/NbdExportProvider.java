@@ -18,6 +18,13 @@ public interface NbdExportProvider {
   /// @throws StorageException.NotFound if the export does not exist
   NbdExport open(String name) throws IOException;
 
+  /// Opens an export under the name [NbdExportPrefix#RECONNECT], as virtual machines do.
+  ///
+  /// @throws StorageException.NotFound if the export does not exist
+  default NbdExport openReconnecting(String name) throws IOException {
+    return open(name).forReconnectingClient();
+  }
+
   /// Opens an export for another user on a [shared
   /// socket][io.lumeo.nbd.server.NbdServer.Builder#listenShared], if it was granted to that user or
   /// group. Empty otherwise, whether or not it exists.

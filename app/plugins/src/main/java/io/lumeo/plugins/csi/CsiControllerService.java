@@ -1,5 +1,7 @@
 package io.lumeo.plugins.csi;
 
+import java.util.stream.Stream;
+import java.util.UUID;
 import java.util.ArrayList;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.grpc.generated.Csi;
@@ -256,8 +258,7 @@ var name = CsiTag.volumeName(request.getName());
         throw error(
             Code.FAILED_PRECONDITION,
             "volume '%s' is published to node %s; unpublish it first".formatted(volume.name(), other.get()));
-      }
-      restrictTo(volume, node);
+      } if (publishedNode(volume).isEmpty()) { restrictTo(volume, node); }
     }
   }
 
@@ -273,11 +274,15 @@ var name = CsiTag.volumeName(request.getName());
   }
 
   private void restrictTo(Volume volume, String node) throws StorageSystemException, IOException {
-    var current = VolumeTags.attachedToIn(volume.tags()).map(VolumeTags::attachedTo);
-    driver.storage.retag(volume, List.of(VolumeTags.attachedTo(node)), current.stream().toList());
+    var current =
+        Stream.concat(
+            VolumeTags.attachedToIn(volume.tags()).map(VolumeTags::attachedTo).stream(),
+            VolumeTags.attachmentIn(volume.tags()).map(VolumeTags::attachment).stream());
+    var next = List.of(VolumeTags.attachedTo(node), VolumeTags.attachment(UUID.randomUUID().toString()));
+    driver.storage.retag(volume, next, current.toList());
   }
 
-  private static Optional<String> publishedNode(Volume volume) {
+private static Optional<String> publishedNode(Volume volume) {
     return VolumeTags.attachedToIn(volume.tags()).filter(node -> !node.equals(NO_NODE));
   }
 

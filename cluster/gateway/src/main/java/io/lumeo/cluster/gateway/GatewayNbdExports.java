@@ -16,8 +16,13 @@ import java.util.Optional;
 
 /// The volumes and snapshots of a cluster as NBD exports, each by its [NbdExportNameResolver].
 ///
-/// All connections to a volume share one attachment, so a flush on any covers them all. A client
-/// may open a volume that another gateway serves; see [MigratableVolume]. Thread-safe.
+/// All connections to a volume share one attachment, so a flush on any covers them all. A client of
+/// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
+/// name if there is none. Only a reconnecting client, or one with a grant, may be the destination of
+/// a live migration; see [MigratableVolume].
+///
+/// The name `UUID#ID` opens a volume only while it has the tag [VolumeTags#attachment] with that ID.
+/// Thread-safe.
 public final class GatewayNbdExports implements NbdExportProvider {
   private final Gateway gateway;
 
@@ -36,6 +41,34 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
   @Override
   public NbdExport open(String name) throws IOException {
+    int separator = name.indexOf(VolumeTags.ATTACHMENT_SEPARATOR);
+    return separator < 0
+        ? open(name, false)
+        : openAttachment(name.substring(0, separator), name.substring(separator + 1));
+  }
+
+  @Override
+  public NbdExport openReconnecting(String name) throws IOException {
+    return open(name, true);
+  }
+
+  /// Checks the tag after taking the lease. A later change of the attachment ends that lease.
+  private NbdExport openAttachment(String uuid, String id) throws IOException {
+    var export = open(uuid, false);
+    try {
+      if (GatewayFutures.await(gateway.listCurrent()).stream()
+          .noneMatch(it -> it.uuid().equals(uuid) && it.tags().contains(VolumeTags.attachment(id)))) {
+        throw new StorageException.Denied(
+            "volume %s has been attached elsewhere since; unmount it on this node".formatted(export.name()));
+      }
+      return export;
+    } catch (IOException e) {
+      export.close();
+      throw e;
+    }
+  }
+
+  private NbdExport open(String name, boolean mayStandBy) throws IOException {
     if (name.isEmpty()) {
       throw new StorageException.NotFound(
           "a cluster has no default NBD export; specify a volume as the export name");
@@ -43,7 +76,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
     if (FileSegment.isHidden(name)) {
       throw new StorageException.NotFound("volume '" + name + "' does not exist");
     }
-    return new VolumeExport(attach(name).honoringAsyncWal());
+    return new VolumeExport(resolve(name, mayStandBy).honoringAsyncWal());
   }
 
   /// Checks the grant before attaching, which takes the lease, and attaches by uuid, because the
@@ -55,7 +88,7 @@ public final class GatewayNbdExports implements NbdExportProvider {
       if (!volume.snapshot()
           && volume.name().equals(name)
           && VolumeTags.isGranted(volume.tags(), user, group)) {
-        return Optional.of(open(volume.uuid()));
+        return Optional.of(open(volume.uuid(), true));
       }
     }
     return Optional.empty();
@@ -63,9 +96,9 @@ public final class GatewayNbdExports implements NbdExportProvider {
 
   /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that
   /// is attached can thus connect while no master answers.
-  private ReplicatedVolume attach(String name) throws IOException {
+  private ReplicatedVolume resolve(String name, boolean mayStandBy) throws IOException {
     try {
-      var volume = gateway.open(name);
+      var volume = attach(name, mayStandBy);
       if (!volume.isReadOnly() || !volume.name().equals(name)) {
         return volume;
       }
@@ -76,7 +109,10 @@ public final class GatewayNbdExports implements NbdExportProvider {
     var names =
         new NbdExportNameResolver(
             GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
-    return gateway.open(names.find(name).map(VolumeRef::uuid).orElse(name));
+    return attach(names.find(name).map(VolumeRef::uuid).orElse(name), mayStandBy); }
+
+  private ReplicatedVolume attach(String volume, boolean mayStandBy) throws IOException {
+    return mayStandBy ? gateway.open(volume) : gateway.attach(volume);
   }
 
   private static String describe(boolean snapshot) {

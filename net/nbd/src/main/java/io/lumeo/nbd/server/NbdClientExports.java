@@ -33,11 +33,13 @@ final class NbdClientExports implements NbdExportProvider {
   @Override
   public NbdExport open(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.RECONNECT)) {
-      var export = openPermitted(name.substring(NbdExportPrefix.RECONNECT.length()));
+      var plain = name.substring(NbdExportPrefix.RECONNECT.length());
+      var export = otherUser == null ? server.exports().openReconnecting(plain) : openPermitted(plain).forReconnectingClient();
       reconnectingSizeBytes = export.device().sizeBytes();
-      return export.forReconnectingClient();
+      return export;
     }
-    boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
+
+boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
     var export = openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0));
     reconnectingSizeBytes = Long.MAX_VALUE;
     if (refreshes) {

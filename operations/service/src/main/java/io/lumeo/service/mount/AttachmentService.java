@@ -1,5 +1,8 @@
 package io.lumeo.service.mount;
 
+import java.time.Duration;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.block.DeviceNumber;
 import java.nio.file.Files;
 import io.lumeo.storage.health.HostShell;
@@ -222,7 +225,8 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
     var directory = gateway == null ? target.directory() : Optional.of(gateway);
     var own = directory.flatMap(GatewayDirectory::at);
     if (own.isPresent()) {
-      return VolumeSource.nbd(own.get().socket().toString(), volume.uuid(), readOnly);
+      var attachment = VolumeTags.attachmentIn(volume.tags()).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id);
+      return VolumeSource.nbd(own.get().socket().toString(), volume.uuid() + attachment.orElse(""), readOnly);
     }
     var address = volume.attributes().address();
     if (address == null && !volume.active() && directory.isEmpty()) {
@@ -261,12 +265,12 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
     return device;
   }
 
-  /// Only a cluster prevents two writers by itself. A server takes a moment to notice a disconnect.
+  /// A server takes a moment to notice a disconnect.
   private void requireNoClient(Volume volume) throws StorageSystemException, IOException {
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
     while (context.read(
         "",
-        (system, names) -> !names.pool(volume.pool()).supports(StorageCapability.NODES) && system.isInUse(volume.uuid()))) {
+        (system, _) -> system.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
         throw new StorageSystemException.Busy(
             "volume '%s' is in use by another client or host; disconnect that first".formatted(volume.name()));

@@ -1,5 +1,6 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.nbd.NbdExportPrefix;
 import java.nio.file.Files;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServerInfo;
@@ -141,7 +142,9 @@ public record MountService(LocalServiceContext context) {
         confirmForeign(directory, request, export, owner.get());
       }
       VolumeMounter.requireRoot();
-      mount = mounts.mount(request, VolumeSource.nbd(socket, export, request.readOnly()));
+      // At a gateway, the prefix would let this mount take over a volume that is in use.
+      var name = gateway.isPresent() ? export : NbdExportPrefix.RECONNECT + export;
+      mount = mounts.mount(request, VolumeSource.nbd(socket, name, request.readOnly()));
     }
     return new MountResult(request.displayName(), Optional.of(directory), owner, mount);
   }

@@ -1,5 +1,6 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.nbd.NbdExportPrefix;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,7 @@ record VolumeSource(String address, boolean readOnly) {
   /// reach another volume that has taken its name.
   static VolumeSource of(String address, String uuid, boolean readOnly) {
     var byUuid =
-        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(uuid));
+        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + NbdExportPrefix.RECONNECT + Matcher.quoteReplacement(uuid));
     return new VolumeSource(byUuid, readOnly);
   }
 

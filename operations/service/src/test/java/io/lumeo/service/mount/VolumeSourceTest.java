@@ -14,12 +14,12 @@ class VolumeSourceTest {
   void nbdExportIsOpenedByUuid() throws IOException {
     var unix = VolumeSource.of("nbd+unix:///db?socket=/a b/nbd.sock", "1234", false);
     assertThat(unix.socket()).hasValue(Path.of("/a b/nbd.sock"));
-    assertThat(unix.blockdev("n")).containsEntry("export", "1234").containsEntry("reconnect-delay", 600);
+    assertThat(unix.blockdev("n")).containsEntry("export", "reconnect/1234").containsEntry("reconnect-delay", 600);
 
     var tcp = VolumeSource.of("nbd://[::1]:10809/db", "1234", true);
     assertThat(tcp.blockdev("n"))
         .containsEntry("server", Map.of("type", "inet", "host", "::1", "port", "10809"))
-        .containsEntry("export", "1234")
+        .containsEntry("export", "reconnect/1234")
         .containsEntry("read-only", true);
   }
 

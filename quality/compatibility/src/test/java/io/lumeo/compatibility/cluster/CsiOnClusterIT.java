@@ -51,8 +51,17 @@ class CsiOnClusterIT {
         }
         csi.expand(volume, 32);
         qemuIo
-            .run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", "-c", "read -P 0x43 4k 4k", "-c", "write 31M 4k", device)
-            .expectSuccess();
+            .run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", "-c", "read -P 0x43 4k 4k", "-c", "write 31M 4k", device).expectSuccess();
+
+        // The volume leaves and returns, while this node has not noticed.
+        csi.detach(volume, "gateway-2");
+        csi.attach(volume, "gateway-2");
+        assertFails(Code.FAILED_PRECONDITION, () -> csi.stage(volume, CsiClient.BLOCK));
+        var stale = "nbd+unix:///%s%%23earlier?socket=%s".formatted(volume, cluster.nbdSocket("gateway-2"));
+        assertThat(ExternalTool.named("qemu-img").run("info", stale).stderr()).contains("attached elsewhere since");
+        assertThat(qemuIo.run("-f", "raw", "-n", "-c", "write -P 0x44 0 4k", device).exit()).isNotZero();
+        csi.release(volume);
+        qemuIo.run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", csi.publish(volume, CsiClient.BLOCK)).expectSuccess();
       } finally {
         csi.release(volume);
       }

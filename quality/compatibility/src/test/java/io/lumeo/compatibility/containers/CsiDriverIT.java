@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.containers;
 
+import io.lumeo.nbd.client.NbdClient;
+import java.net.UnixDomainSocketAddress;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -259,14 +261,22 @@ class CsiDriverIT {
     driver.kill();
     write(target.resolve("second"), "2");
     driver.start();
-    server.kill();
+    var unflushed = csi.create(request("unflushed", 16));
+    var device = csi.publish(unflushed, BLOCK);
+    var qemuIo = ExternalTool.of(List.of("qemu-io", "-f", "raw", "--cache=none"));
+    // Closing the device would flush it.
+    try (var holder = qemuIo.start("-c", "write -P 7 1M 4k", "-c", "sleep 600000", device)) {
+      holder.await(() -> qemuIo.run("-U", "-r", "-c", "read -P 7 1M 4k", device).exit() == 0);
+      server.kill();
+    }
     var writer = ExternalTool.named("dd").start("if=/dev/urandom", "of=" + target.resolve("third"), "count=8", "conv=fsync");
     assertThat(csi.stats(volume).getVolumeCondition().getMessage()).startsWith("no server is listening");
     server = server.restart();
 
     try (writer) {
-      assertThat(writer.awaitEnd()).as(writer::output).isZero();
-    }
+      assertThat(writer.awaitEnd()).as(writer::output).isZero(); }
+    csi.release(unflushed);
+    qemuIo.run("-c", "read -P 7 1M 4k", csi.publish(unflushed, BLOCK)).expectSuccess();
     assertThat(csi.stats(volume).getVolumeCondition().getAbnormal()).isFalse();
     csi.release(volume);
     assertThat(csi.publish(volume, EXT4).toFile().list()).containsExactlyInAnyOrder("first", "second", "third");

@@ -41,7 +41,10 @@ public final class VolumeTags {
   /// no policy deletes it: the source may be the one that changed.
   public static final String DIVERGED = "lumeo.diverged";
 
-  private static final String FINGERPRINT = "lumeo.fingerprint=";
+  /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
+public static final char ATTACHMENT_SEPARATOR = '#';
+
+private static final String FINGERPRINT = "lumeo.fingerprint=";
   private static final String SECTOR_SIZE = "lumeo.sector-size=";
   private static final String INCOMPLETE_COPY = "lumeo.arriving=";
   private static final String NO_BASE = "nothing";
@@ -60,7 +63,8 @@ public final class VolumeTags {
   private static final String POLICY = "lumeo.policy=";
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
-  private static final String ATTACHED_TO = "lumeo.attached-to=";
+  private static final String ATTACHMENT = "lumeo.attachment=";
+private static final String ATTACHED_TO = "lumeo.attached-to=";
 
   private static final String GRANT_USER = "lumeo.grant-user=";
   private static final String GRANT_GROUP = "lumeo.grant-group=";
@@ -160,6 +164,17 @@ public final class VolumeTags {
   /// one.
   public static String attachedTo(String node) {
     return ATTACHED_TO + node;
+  }
+
+  /// The tag that identifies one period of [#attachedTo]. If the volume returns to a node, a client
+  /// that is left there from an earlier period must not reconnect.
+  public static String attachment(String id) {
+    return ATTACHMENT + id;
+  }
+
+  /// The ID in the tag of [#attachment].
+  public static Optional<String> attachmentIn(Collection<String> tags) {
+    return valueOf(ATTACHMENT, tags);
   }
 
   /// The node name in the tag of [#attachedTo].
