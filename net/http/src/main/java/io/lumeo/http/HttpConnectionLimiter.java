@@ -1,5 +1,6 @@
 package io.lumeo.http;
 
+import java.util.List;
 import io.helidon.common.socket.SocketOptions;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -141,8 +142,7 @@ public final class HttpConnectionLimiter implements SocketOptions {
 
   private void closeOverdue() {
     long now = System.nanoTime();
-    for (var deadline : deadlines) {
-      if (now - deadline.dueNanos >= 0 && deadlines.remove(deadline)) {
+    for (var deadline : List.copyOf(deadlines)) { if (now - deadline.dueNanos >= 0 && deadlines.remove(deadline)) {
         close(deadline.endpoints);
       }
     }
