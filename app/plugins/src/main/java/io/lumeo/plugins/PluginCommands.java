@@ -1,39 +1,42 @@
 package io.lumeo.plugins;
 
-import io.lumeo.service.mount.AttachmentService;
-import java.nio.file.attribute.BasicFileAttributes;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.ByteSize;
-import java.util.concurrent.Callable;
 import io.lumeo.cli.CliHostOptions;
 import io.lumeo.cli.CliSession;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import java.net.ConnectException;
-import io.lumeo.plugins.containerd.ContainerdSnapshotter;
-import io.lumeo.plugins.csi.CsiDriver;
-import io.lumeo.plugins.docker.DockerVolumePlugin;
-import java.time.Duration;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.service.mount.FileSystemType;
-import java.nio.file.Files;
+import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.grpc.GrpcServer;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
-import java.io.IOException;
-import java.util.List;
-import io.lumeo.service.local.LocalServiceContext;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
-import java.nio.file.Path;
-import java.util.Set;
-import java.nio.channels.SocketChannel;
-import io.lumeo.block.StorageException;
-import io.lumeo.storage.StorageSystemException;
-import io.lumeo.cli.SubcommandDefinition;
-import java.net.UnixDomainSocketAddress;
+import io.lumeo.plugins.containerd.ContainerdSnapshotter;
+import io.lumeo.plugins.csi.CsiDriver;
+import io.lumeo.plugins.docker.DockerVolumePlugin;
 import io.lumeo.service.UserInteraction;
-
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /// `lumeo csi`, `lumeo docker-plugin` and `lumeo snapshotter`. Each serves one storage system on a
 /// Unix socket until it is stopped.
@@ -43,11 +46,16 @@ public final class PluginCommands {
   /// Returns the command definitions.
   public static List<SubcommandDefinition> entries(CliSession session) {
     return List.of(
-        new SubcommandDefinition("csi", "Run the CSI driver for Kubernetes.", () -> new CsiCommand(session)),
         new SubcommandDefinition(
-            "docker-plugin", "Run the volume plug-in for Docker and Podman.", () -> new DockerCommand(session)),
+            "csi", "Run the CSI driver for Kubernetes.", () -> new CsiCommand(session)),
         new SubcommandDefinition(
-            "snapshotter", "Run the snapshotter for containerd.", () -> new SnapshotterCommand(session)));
+            "docker-plugin",
+            "Run the volume plug-in for Docker and Podman.",
+            () -> new DockerCommand(session)),
+        new SubcommandDefinition(
+            "snapshotter",
+            "Run the snapshotter for containerd.",
+            () -> new SnapshotterCommand(session)));
   }
 
   /// The options and the life cycle that all plug-ins share.
@@ -91,13 +99,14 @@ public final class PluginCommands {
       prepare(socket);
       try (var _ = start(socket, attachments);
           var recovery = Executors.newSingleThreadScheduledExecutor()) {
-        Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString(TrustedDirectory.PRIVATE));
+        Files.setPosixFilePermissions(
+            socket, PosixFilePermissions.fromString(TrustedDirectory.PRIVATE));
         var _ = recovery.scheduleWithFixedDelay(() -> recover(attachments), 5, 5, TimeUnit.SECONDS);
         session.stop().arm();
         session.console().print("listening on %s%n".formatted(socket));
         session.stop().await();
       }
-      
+
       return ExitCode.OK.code();
     }
 
@@ -111,7 +120,9 @@ public final class PluginCommands {
 
     /// Creates a socket's directory, and deletes the socket of an earlier process.
     static void prepare(Path socket) throws IOException {
-      Files.createDirectories(socket.toAbsolutePath().resolveSibling(""), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectories(
+          socket.toAbsolutePath().resolveSibling(""),
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       if (Files.notExists(socket)) {
         return;
       }
@@ -119,16 +130,26 @@ public final class PluginCommands {
         throw new StorageException.AlreadyExists(socket + " is not a socket; choose another path");
       }
       try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-        throw new StorageException.Busy("another process is listening on %s; stop it first".formatted(socket));
+        throw new StorageException.Busy(
+            "another process is listening on %s; stop it first".formatted(socket));
       } catch (ConnectException _) {
         Files.delete(socket);
       }
     }
   }
 
-  @Command(name = "csi", footer = {"", "Volumes stay attached while the driver restarts. In a container, that needs systemd on the node."})
+  @Command(
+      name = "csi",
+      footer = {
+        "",
+        "Volumes stay attached while the driver restarts. In a container, that needs systemd on the node."
+      })
   private static final class CsiCommand extends PluginCommand {
-    @Option(names = "--endpoint", paramLabel = "unix://PATH", required = true, description = "Socket to listen on.")
+    @Option(
+        names = "--endpoint",
+        paramLabel = "unix://PATH",
+        required = true,
+        description = "Socket to listen on.")
     private String endpoint = "";
 
     @Option(
@@ -144,10 +165,15 @@ public final class PluginCommands {
         description = "Name that storage classes refer to (default: csi.lumeo.io).")
     private String name = "csi.lumeo.io";
 
-    @Option(names = "--shared", description = "Let volumes move between nodes. Requires a LumeoFS cluster.")
+    @Option(
+        names = "--shared",
+        description = "Let volumes move between nodes. Requires a LumeoFS cluster.")
     private boolean shared;
 
-    @Option(names = "--register", paramLabel = "FILE", description = "Second socket to listen on, in the kubelet's plugins_registry directory.")
+    @Option(
+        names = "--register",
+        paramLabel = "FILE",
+        description = "Second socket to listen on, in the kubelet's plugins_registry directory.")
     private @Nullable Path registration;
 
     CsiCommand(CliSession session) {
@@ -175,15 +201,21 @@ public final class PluginCommands {
     }
   }
 
-  @Command(name = "docker-plugin", footer = {"", "Volumes stay mounted while the plug-in restarts. Requires root."})
+  @Command(
+      name = "docker-plugin",
+      footer = {"", "Volumes stay mounted while the plug-in restarts. Requires root."})
   private static final class DockerCommand extends PluginCommand {
     @Option(
         names = "--socket",
         paramLabel = "FILE",
-        description = "Socket to listen on; its name is the driver's (default: /run/docker/plugins/lumeo.sock).")
+        description =
+            "Socket to listen on; its name is the driver's (default: /run/docker/plugins/lumeo.sock).")
     private Path socket = Path.of("/run/docker/plugins/lumeo.sock");
 
-    @Option(names = "--mounts", paramLabel = "DIR", description = "Directory for mount points (default: /run/lumeo-docker).")
+    @Option(
+        names = "--mounts",
+        paramLabel = "DIR",
+        description = "Directory for mount points (default: /run/lumeo-docker).")
     private Path mounts = Path.of("/run/lumeo-docker");
 
     DockerCommand(CliSession session) {
@@ -199,24 +231,34 @@ public final class PluginCommands {
     AutoCloseable start(Path path, AttachmentService attachments) throws IOException {
       var plugin = new DockerVolumePlugin(attachments, mounts.toAbsolutePath());
       // Older engines send an invalid Host header, which only this profile accepts.
-var server = new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
+      var server = new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
       server.listen(path, plugin);
       return server;
     }
   }
 
-  @Command(name = "snapshotter", footer = {"", "Containers keep running while the snapshotter restarts. Requires root."})
+  @Command(
+      name = "snapshotter",
+      footer = {"", "Containers keep running while the snapshotter restarts. Requires root."})
   private static final class SnapshotterCommand extends PluginCommand {
-    @Option(names = "--address", paramLabel = "FILE", required = true, description = "Socket to listen on.")
+    @Option(
+        names = "--address",
+        paramLabel = "FILE",
+        required = true,
+        description = "Socket to listen on.")
     private Path address = Path.of("");
 
     @Option(
         names = "--root",
         paramLabel = "DIR",
-        description = "Directory for the snapshotter's metadata (default: /var/lib/lumeo-snapshotter).")
+        description =
+            "Directory for the snapshotter's metadata (default: /var/lib/lumeo-snapshotter).")
     private Path root = Path.of("/var/lib/lumeo-snapshotter");
 
-    @Option(names = "--pool", paramLabel = "POOL", description = "Thin pool, if the system has several.")
+    @Option(
+        names = "--pool",
+        paramLabel = "POOL",
+        description = "Thin pool, if the system has several.")
     private String pool = "";
 
     @Option(
@@ -226,7 +268,10 @@ var server = new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of
         description = "Size limit of a container, including its image (default: 10G).")
     private ByteSize size = new ByteSize(10L << 30);
 
-    @Option(names = "--fs", paramLabel = "TYPE", description = "File system of new images: ext4 (default) or xfs.")
+    @Option(
+        names = "--fs",
+        paramLabel = "TYPE",
+        description = "File system of new images: ext4 (default) or xfs.")
     private FileSystemType fileSystem = FileSystemType.EXT4;
 
     SnapshotterCommand(CliSession session) {
@@ -239,7 +284,8 @@ var server = new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of
     }
 
     @Override
-    AutoCloseable start(Path socket, AttachmentService attachments) throws StorageSystemException, IOException {
+    AutoCloseable start(Path socket, AttachmentService attachments)
+        throws StorageSystemException, IOException {
       var defaults = new ContainerdSnapshotter.BaseLayerSpec(pool, size.bytes(), fileSystem);
       var snapshotter = ContainerdSnapshotter.open(attachments, root.toAbsolutePath(), defaults);
       return GrpcServer.start(socket, List.of(snapshotter.service()));

@@ -1,15 +1,15 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.CliSession;
-import io.lumeo.plugins.PluginCommands;
 import io.lumeo.agent.monitoring.AgentMonitoring;
 import io.lumeo.cli.BuildVersion;
 import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.LumeoCommand;
 import io.lumeo.cli.SubcommandDefinition;
 import io.lumeo.cli.operations.CliCommandRegistry;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.plugins.PluginCommands;
 import io.lumeo.server.cluster.ClusterExportMasterCommand;
 import io.lumeo.server.cluster.ClusterInitCommand;
 import io.lumeo.server.cluster.ClusterJoinCommand;
@@ -72,7 +72,7 @@ public final class Main {
             CliCommandRegistry.entries(
                 environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
             PluginCommands.entries(new CliSession(environment, console, stop)),
-clusterProcesses(environment, console, stop))
+            clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();
   }

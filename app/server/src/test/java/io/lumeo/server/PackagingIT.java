@@ -23,7 +23,14 @@ class PackagingIT {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"lumeo-agent.service", "lumeo-server.service", "lumeo-helper.service", "lumeo-docker-plugin.service", "lumeo-snapshotter.service"})
+  @ValueSource(
+      strings = {
+        "lumeo-agent.service",
+        "lumeo-server.service",
+        "lumeo-helper.service",
+        "lumeo-docker-plugin.service",
+        "lumeo-snapshotter.service"
+      })
   void systemdUnderstandsTheUnits(String name) throws IOException, InterruptedException {
     var unit = directory.resolve(name);
     // systemd checks for the executable and the user, which are not installed here.

@@ -1,23 +1,22 @@
 package io.lumeo.grpc;
 
-import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import java.time.Duration;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.io.IOException;
-import java.util.List;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerDomainSocketChannel;
-import java.nio.file.Path;
-import io.grpc.Server;
-import java.util.concurrent.TimeUnit;
+import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
-
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 
 /// A gRPC server on a Unix socket. The socket's permissions are its only access control.
 public final class GrpcServer implements AutoCloseable {

@@ -1,21 +1,20 @@
 package io.lumeo.grpc;
 
 import com.google.protobuf.Empty;
-import java.time.Instant;
-import java.lang.System.Logger.Level;
-import java.util.List;
-import java.lang.System.Logger;
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.Timestamp;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
-import io.lumeo.problem.ProblemDescribingException;
-import io.grpc.protobuf.lite.ProtoLiteUtils;
-import io.grpc.stub.ServerCalls;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import com.google.protobuf.Timestamp;
-
+import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.grpc.stub.ServerCalls;
+import io.lumeo.problem.ProblemDescribingException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Instant;
+import java.util.List;
 
 /// A gRPC service whose methods are plain functions. Not thread-safe while methods are added.
 ///
@@ -85,7 +84,10 @@ public final class GrpcService {
 
   /// Converts a time to its Protobuf message.
   public static Timestamp timestamp(Instant time) {
-    return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
+    return Timestamp.newBuilder()
+        .setSeconds(time.getEpochSecond())
+        .setNanos(time.getNano())
+        .build();
   }
 
   ServerServiceDefinition definition() {
@@ -93,7 +95,10 @@ public final class GrpcService {
   }
 
   private <Q extends MessageLite> GrpcService add(
-      MethodType type, String method, Q prototype, Handler<Q, List<? extends MessageLite>> handler) {
+      MethodType type,
+      String method,
+      Q prototype,
+      Handler<Q, List<? extends MessageLite>> handler) {
     var descriptor =
         MethodDescriptor.newBuilder(
                 ProtoLiteUtils.marshaller(prototype),

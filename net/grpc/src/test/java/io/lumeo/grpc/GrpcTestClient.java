@@ -1,25 +1,24 @@
 package io.lumeo.grpc;
 
-import java.util.ArrayList;
-import io.grpc.CallOptions;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.stub.ClientCalls;
 import com.google.protobuf.Empty;
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import java.util.List;
-import io.grpc.ManagedChannel;
 import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
-import java.nio.file.Path;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
-import java.util.concurrent.TimeUnit;
+import io.grpc.stub.ClientCalls;
 import java.net.UnixDomainSocketAddress;
-
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /// A blocking gRPC client on a Unix socket. It waits for a server that is restarting.
 public final class GrpcTestClient implements AutoCloseable {
@@ -48,13 +47,15 @@ public final class GrpcTestClient implements AutoCloseable {
 
   public <R extends MessageLite> List<R> stream(String method, MessageLite request, R prototype) {
     var descriptor =
-        MethodDescriptor.newBuilder(ProtoLiteUtils.marshaller(request), ProtoLiteUtils.marshaller(prototype))
+        MethodDescriptor.newBuilder(
+                ProtoLiteUtils.marshaller(request), ProtoLiteUtils.marshaller(prototype))
             .setType(MethodType.SERVER_STREAMING)
             .setFullMethodName(method)
             .build();
     var options = CallOptions.DEFAULT.withWaitForReady().withDeadlineAfter(5, TimeUnit.MINUTES);
     var responses = new ArrayList<R>();
-    ClientCalls.blockingServerStreamingCall(channel, descriptor, options, request).forEachRemaining(responses::add);
+    ClientCalls.blockingServerStreamingCall(channel, descriptor, options, request)
+        .forEachRemaining(responses::add);
     return responses;
   }
 

@@ -1,7 +1,5 @@
 package io.lumeo.http;
 
-import java.net.InetAddress;
-import java.net.UnixDomainSocketAddress;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -22,7 +20,9 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.util.HashMap;
 import org.slf4j.MDC;
 
@@ -109,10 +109,11 @@ record HelidonHandlerAdapter(
           case InetSocketAddress remote -> remote.getAddress();
           case UnixDomainSocketAddress _ -> InetAddress.getLoopbackAddress();
           case null, default ->
-              throw new CloseConnectionException("the connection was closed to enforce a connection limit");
+              throw new CloseConnectionException(
+                  "the connection was closed to enforce a connection limit");
         };
 
-var fields = new HashMap<String, String>();
+    var fields = new HashMap<String, String>();
     for (var header : received.headers()) {
       fields.put(header.headerName().lowerCase(), String.join(",", header.allValues()));
     }

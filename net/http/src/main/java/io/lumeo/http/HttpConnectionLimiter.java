@@ -1,6 +1,5 @@
 package io.lumeo.http;
 
-import java.util.List;
 import io.helidon.common.socket.SocketOptions;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -14,6 +13,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -142,7 +142,8 @@ public final class HttpConnectionLimiter implements SocketOptions {
 
   private void closeOverdue() {
     long now = System.nanoTime();
-    for (var deadline : List.copyOf(deadlines)) { if (now - deadline.dueNanos >= 0 && deadlines.remove(deadline)) {
+    for (var deadline : List.copyOf(deadlines)) {
+      if (now - deadline.dueNanos >= 0 && deadlines.remove(deadline)) {
         close(deadline.endpoints);
       }
     }

@@ -22,7 +22,8 @@ final class ProductionCode {
   /// The main classes of all modules. Tests and generated code are exempt.
   static final JavaClasses CLASSES =
       new ClassFileImporter()
-          .withImportOption(location -> !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
+          .withImportOption(location ->
+              !location.contains("jmh_generated") && !location.contains("/grpc/generated/"))
           .importPaths(outputs());
 
   private ProductionCode() {}

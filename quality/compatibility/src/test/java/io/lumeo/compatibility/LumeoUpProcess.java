@@ -1,14 +1,14 @@
 package io.lumeo.compatibility;
 
-import java.io.IOException;
-import java.util.stream.Stream;
 import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A real `lumeo up` process in its own directory. Other commands run in the test's process,
 /// because JVM startup costs more than most of them. Closing unmounts remaining mounts and stops
@@ -65,7 +65,9 @@ public final class LumeoUpProcess implements AutoCloseable {
     run(words.toArray()).expectSuccess();
   }
 
-  public void umount(String name, Object... options) { run(Stream.concat(Stream.of("volume", "umount", name), Stream.of(options)).toArray()).expectSuccess();
+  public void umount(String name, Object... options) {
+    run(Stream.concat(Stream.of("volume", "umount", name), Stream.of(options)).toArray())
+        .expectSuccess();
     mounted.remove(name);
   }
 

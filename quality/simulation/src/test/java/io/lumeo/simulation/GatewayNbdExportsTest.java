@@ -110,15 +110,19 @@ class GatewayNbdExportsTest {
   void onlyAReconnectingClientMayOpenAVolumeThatIsInUseElsewhere() throws Exception {
     beside(() -> {
       try (var _ = NbdClient.connect(addresses.getFirst(), "data")) {
-        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "data")).hasMessageContaining("gateway-1");
+        assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "data"))
+            .hasMessageContaining("gateway-1");
       }
     });
   }
 
-  @Test void theConnectionsOfAStandbyReadThroughTheHolderAndTakeOverTogether() throws Exception {
+  @Test
+  void theConnectionsOfAStandbyReadThroughTheHolderAndTakeOverTogether() throws Exception {
     beside(() -> {
       try (var source = NbdClient.connect(addresses.getFirst(), "data");
-          var one = NbdClient.connect(addresses.getLast(), "reconnect/data"); var other = NbdClient.connect(addresses.getLast(), "reconnect/data")) { var _ = write(source, 0, 3 * EXTENT, 1);
+          var one = NbdClient.connect(addresses.getLast(), "reconnect/data");
+          var other = NbdClient.connect(addresses.getLast(), "reconnect/data")) {
+        var _ = write(source, 0, 3 * EXTENT, 1);
         source.flush();
         assertThat(read(one, 1, 2 * EXTENT)).isEqualTo(filled(2 * EXTENT, 1));
 

@@ -79,11 +79,15 @@ final class VolumeMountCommand implements Callable<Integer> {
     if (!address.address.system().isEmpty()) {
       mounted.directory().ifPresent(change::setDirectory);
     }
-    var undo = mounted.directory().isPresent() ? name + change.directoryOption() : address.address.quoted();
+    var undo =
+        mounted.directory().isPresent()
+            ? name + change.directoryOption()
+            : address.address.quoted();
     printer.done(
-        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'".formatted(name, mountPoint, undo),
+        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'"
+            .formatted(name, mountPoint, undo),
         mounted.mount());
 
-return ExitCode.OK.code();
+    return ExitCode.OK.code();
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.cli.pools;
 
-import picocli.CommandLine.Option;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.mount.MountService;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /// `lumeo volume umount`: undoes `volume mount`.
 
@@ -20,7 +20,9 @@ final class VolumeUmountCommand implements Callable<Integer> {
 
   @Mixin private MountSourceOptions address;
 
-  @Option(names = "--force", description = "Discard unwritten data if the volume's server is not running.")
+  @Option(
+      names = "--force",
+      description = "Discard unwritten data if the volume's server is not running.")
   private boolean force;
 
   VolumeUmountCommand(CliSession session) {

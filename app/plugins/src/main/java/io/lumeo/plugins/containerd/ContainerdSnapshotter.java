@@ -1,31 +1,33 @@
 package io.lumeo.plugins.containerd;
 
-import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.cli.ByteSize;
-import java.util.stream.Collectors;
-import io.lumeo.grpc.generated.Containerd;
+import static io.lumeo.grpc.GrpcService.error;
+
 import com.google.protobuf.Empty;
-import io.lumeo.service.mount.FileSystemType;
-import java.util.stream.Gatherers;
-import io.lumeo.grpc.GrpcService;
+import io.grpc.Status.Code;
+import io.lumeo.cli.ByteSize;
 import io.lumeo.common.text.HumanFormat;
-import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.util.List;
-import java.lang.System.Logger;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
+import io.lumeo.grpc.GrpcService;
+import io.lumeo.grpc.generated.Containerd;
+import io.lumeo.plugins.containerd.LayerStore.Layer;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.service.volume.ProvisioningService;
+import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import io.lumeo.storage.Volume;
-import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
-import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
-import io.lumeo.plugins.containerd.LayerStore.Layer;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
 /// A containerd snapshotter that stores each layer as a thin clone of its parent. Changes are
 /// serialized.
 ///
@@ -53,7 +55,8 @@ public final class ContainerdSnapshotter {
   /// @param pool empty for the only thin pool
   public record BaseLayerSpec(String pool, long sizeBytes, FileSystemType fileSystem) {}
 
-  private ContainerdSnapshotter(AttachmentService attachments, Path root, BaseLayerSpec base) throws IOException {
+  private ContainerdSnapshotter(AttachmentService attachments, Path root, BaseLayerSpec base)
+      throws IOException {
     this.attachments = attachments;
     this.storage = new ProvisioningService(attachments.context());
     this.layers = LayerStore.open(root);
@@ -66,7 +69,8 @@ public final class ContainerdSnapshotter {
   ///
   /// @throws StorageSystemException if the pool does not exist or cannot be read
   /// @throws IOException if the metadata is unreadable
-  public static ContainerdSnapshotter open(AttachmentService attachments, Path root, BaseLayerSpec base)
+  public static ContainerdSnapshotter open(
+      AttachmentService attachments, Path root, BaseLayerSpec base)
       throws StorageSystemException, IOException {
     var snapshotter = new ContainerdSnapshotter(attachments, root, base);
     snapshotter.storage.pool(base.pool());
@@ -91,7 +95,8 @@ public final class ContainerdSnapshotter {
         .action("Cleanup", Empty.getDefaultInstance(), _ -> cleanUp());
   }
 
-  private synchronized Containerd.MountsResponse prepare(Containerd.PrepareRequest request, Layer.Kind kind)
+  private synchronized Containerd.MountsResponse prepare(
+      Containerd.PrepareRequest request, Layer.Kind kind)
       throws StorageSystemException, IOException {
     requireUnused(request.getKey());
     var parent = request.getParent().isEmpty() ? null : layer(request.getParent());
@@ -102,7 +107,14 @@ public final class ContainerdSnapshotter {
     long sizeBytes = size(request.getLabelsMap(), source);
     var name = "layer-" + UUID.randomUUID();
     var volume =
-        storage.create(new ProvisioningSpec(base.pool(), name, sizeBytes, source, List.of("containerd", ownerTag), new TreeMap<>()));
+        storage.create(
+            new ProvisioningSpec(
+                base.pool(),
+                name,
+                sizeBytes,
+                source,
+                List.of("containerd", ownerTag),
+                new TreeMap<>()));
     try {
       if (source != null && volume.sizeBytes() > source.sizeBytes()) {
         attachments.mount(volume, scratch(), null, List.of()); // which grows the file system
@@ -110,7 +122,15 @@ public final class ContainerdSnapshotter {
       }
       var mounts = mounts(volume, kind, source == null ? base.fileSystem() : null);
       var now = attachments.context().now();
-      layers.put(new Layer(request.getKey(), volume.uuid(), request.getParent(), kind, now, now, request.getLabelsMap()));
+      layers.put(
+          new Layer(
+              request.getKey(),
+              volume.uuid(),
+              request.getParent(),
+              kind,
+              now,
+              now,
+              request.getLabelsMap()));
       return mounts;
     } catch (StorageSystemException | IOException e) {
       free(volume);
@@ -122,28 +142,36 @@ public final class ContainerdSnapshotter {
     long minimum = source == null ? 0 : source.sizeBytes();
     var label = labels.get(SIZE_LABEL);
     try {
-      long sizeBytes = label != null ? ByteSize.parse(label).bytes() : source == null ? base.sizeBytes() : minimum;
+      long sizeBytes =
+          label != null
+              ? ByteSize.parse(label).bytes()
+              : source == null ? base.sizeBytes() : minimum;
       if (sizeBytes < minimum) {
         throw error(
             Code.INVALID_ARGUMENT,
-            "%s must be at least %s, the size of the image's file system".formatted(SIZE_LABEL, HumanFormat.flooredBytes(minimum)));
+            "%s must be at least %s, the size of the image's file system"
+                .formatted(SIZE_LABEL, HumanFormat.flooredBytes(minimum)));
       }
       return sizeBytes;
     } catch (IllegalArgumentException e) {
-      throw error(Code.INVALID_ARGUMENT, "invalid label %s: %s".formatted(SIZE_LABEL, e.getMessage()));
+      throw error(
+          Code.INVALID_ARGUMENT, "invalid label %s: %s".formatted(SIZE_LABEL, e.getMessage()));
     }
   }
 
   /// Attaches the volume again after a reboot.
-  private synchronized Containerd.MountsResponse mounts(String key) throws StorageSystemException, IOException {
+  private synchronized Containerd.MountsResponse mounts(String key)
+      throws StorageSystemException, IOException {
     var layer = layer(key);
     if (layer.kind() == Layer.Kind.COMMITTED) {
-      throw error(Code.FAILED_PRECONDITION, "snapshot %s is committed; mount a view of it".formatted(key));
+      throw error(
+          Code.FAILED_PRECONDITION, "snapshot %s is committed; mount a view of it".formatted(key));
     }
     return mounts(volume(layer), layer.kind(), null);
   }
 
-  private Containerd.MountsResponse mounts(Volume volume, Layer.Kind kind, @Nullable FileSystemType type)
+  private Containerd.MountsResponse mounts(
+      Volume volume, Layer.Kind kind, @Nullable FileSystemType type)
       throws StorageSystemException, IOException {
     var fileSystem = attachments.attachFileSystem(volume, type);
     var mount =
@@ -165,7 +193,14 @@ public final class ContainerdSnapshotter {
     attachments.detach(active.volume());
     var now = attachments.context().now();
     layers.put(
-        new Layer(request.getName(), active.volume(), active.parent(), Layer.Kind.COMMITTED, now, now, request.getLabelsMap()));
+        new Layer(
+            request.getName(),
+            active.volume(),
+            active.parent(),
+            Layer.Kind.COMMITTED,
+            now,
+            now,
+            request.getLabelsMap()));
   }
 
   /// Any error but `FAILED_PRECONDITION` would stop containerd's garbage collection, so the volume
@@ -173,7 +208,8 @@ public final class ContainerdSnapshotter {
   private synchronized void remove(String key) throws IOException {
     var layer = layer(key);
     if (layers.all().stream().anyMatch(other -> other.parent().equals(key))) {
-      throw error(Code.FAILED_PRECONDITION, "snapshot %s has children; remove them first".formatted(key));
+      throw error(
+          Code.FAILED_PRECONDITION, "snapshot %s has children; remove them first".formatted(key));
     }
     layers.remove(layer);
   }
@@ -181,7 +217,9 @@ public final class ContainerdSnapshotter {
   private synchronized void cleanUp() throws StorageSystemException, IOException {
     var used = layers.all().stream().map(Layer::volume).collect(Collectors.toSet());
     for (var volume : storage.list()) {
-      if (!volume.isSnapshot() && volume.tags().contains(ownerTag) && !used.contains(volume.uuid())) {
+      if (!volume.isSnapshot()
+          && volume.tags().contains(ownerTag)
+          && !used.contains(volume.uuid())) {
         free(volume);
       }
     }
@@ -193,24 +231,38 @@ public final class ContainerdSnapshotter {
       attachments.detach(volume.uuid());
       storage.delete(volume);
     } catch (StorageSystemException | IOException e) {
-      LOG.log(Level.WARNING, "cannot delete {0} until the next cleanup: {1}", volume.name(), e.getMessage());
+      LOG.log(
+          Level.WARNING,
+          "cannot delete {0} until the next cleanup: {1}",
+          volume.name(),
+          e.getMessage());
     }
   }
 
-  private synchronized Containerd.InfoResponse update(Containerd.UpdateRequest request) throws IOException {
+  private synchronized Containerd.InfoResponse update(Containerd.UpdateRequest request)
+      throws IOException {
     var layer = layer(request.getInfo().getName());
     var given = request.getInfo().getLabelsMap();
     var paths = request.getUpdateMask().getPathsList();
-    var labels = new TreeMap<>(paths.isEmpty() || paths.contains("labels") ? given : layer.labels());
+    var labels =
+        new TreeMap<>(paths.isEmpty() || paths.contains("labels") ? given : layer.labels());
     for (var path : paths) {
       if (path.startsWith(LABEL_PATH)) {
         labels.compute(path.substring(LABEL_PATH.length()), (name, _) -> given.get(name));
       } else if (!path.equals("labels")) {
-        throw error(Code.INVALID_ARGUMENT, "field '%s' cannot be updated; only labels can".formatted(path));
+        throw error(
+            Code.INVALID_ARGUMENT, "field '%s' cannot be updated; only labels can".formatted(path));
       }
     }
     var updated =
-        new Layer(layer.key(), layer.volume(), layer.parent(), layer.kind(), layer.createdAt(), attachments.context().now(), labels);
+        new Layer(
+            layer.key(),
+            layer.volume(),
+            layer.parent(),
+            layer.kind(),
+            layer.createdAt(),
+            attachments.context().now(),
+            labels);
     layers.put(updated);
     return response(updated);
   }
@@ -218,7 +270,8 @@ public final class ContainerdSnapshotter {
   /// containerd filters its own copy of the metadata.
   private List<Containerd.ListResponse> list(Containerd.ListRequest request) {
     if (request.getFiltersCount() > 0) {
-      throw error(Code.UNIMPLEMENTED, "filters are not supported; list snapshots through containerd");
+      throw error(
+          Code.UNIMPLEMENTED, "filters are not supported; list snapshots through containerd");
     }
     return layers.all().stream()
         .map(ContainerdSnapshotter::describe)
@@ -234,21 +287,26 @@ public final class ContainerdSnapshotter {
     long bytes = 0;
     for (var volume : storage.list()) {
       long used = volume.data() instanceof SpaceUsage data ? data.usedBytes() : 0;
-      bytes += volume.uuid().equals(layer.volume()) ? used : volume.uuid().equals(parent) ? -used : 0;
+      bytes +=
+          volume.uuid().equals(layer.volume()) ? used : volume.uuid().equals(parent) ? -used : 0;
     }
     return Containerd.UsageResponse.newBuilder().setSize(Math.max(0, bytes)).build();
   }
 
-private Layer layer(String key) {
-    return layers.find(key).orElseThrow(() -> error(Code.NOT_FOUND, "snapshot %s does not exist".formatted(key)));
+  private Layer layer(String key) {
+    return layers
+        .find(key)
+        .orElseThrow(() -> error(Code.NOT_FOUND, "snapshot %s does not exist".formatted(key)));
   }
 
   private Volume volume(Layer layer) throws StorageSystemException, IOException {
     return storage
         .find(layer.volume())
-        .orElseThrow(() -> error(
-            Code.DATA_LOSS,
-            "the volume of snapshot %s has been deleted; restore it from the trash, or remove the image".formatted(layer.key())));
+        .orElseThrow(() ->
+            error(
+                Code.DATA_LOSS,
+                "the volume of snapshot %s has been deleted; restore it from the trash, or remove the image"
+                    .formatted(layer.key())));
   }
 
   private void requireUnused(String key) {

@@ -1,21 +1,25 @@
 package io.lumeo.plugins.containerd;
 
-import java.io.IOException;
-import java.time.Instant;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
 import java.util.TreeMap;
-import io.lumeo.block.TrustedDirectory;
-import java.net.URLEncoder;
 import java.util.UUID;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-
-/// The snapshotter's metadata: one JSON file per layer, replaced atomically and durably. Thread-safe.
+/// The snapshotter's metadata: one JSON file per layer, replaced atomically and durably.
+/// Thread-safe.
 final class LayerStore implements Closeable {
   private static final String INSTANCE = "instance";
   private static final String SUFFIX = ".json";
@@ -23,7 +27,7 @@ final class LayerStore implements Closeable {
 
   private final Path root;
   private final String instance;
-private final FileChannel lock;
+  private final FileChannel lock;
   private final Map<String, Layer> byKey = new TreeMap<>();
 
   /// What containerd calls a snapshot: an image layer or the root file system of a container.
@@ -31,7 +35,13 @@ private final FileChannel lock;
   /// @param volume the UUID of its volume
   /// @param parent the key of the layer that it was cloned from; empty for a base layer
   record Layer(
-      String key, String volume, String parent, Kind kind, Instant createdAt, Instant updatedAt, Map<String, String> labels) {
+      String key,
+      String volume,
+      String parent,
+      Kind kind,
+      Instant createdAt,
+      Instant updatedAt,
+      Map<String, String> labels) {
     enum Kind {
       VIEW,
       ACTIVE,
@@ -40,7 +50,7 @@ private final FileChannel lock;
   }
 
   private LayerStore(Path root, String instance, FileChannel lock) {
-this.lock = lock;
+    this.lock = lock;
     this.root = root;
     this.instance = instance;
   }
@@ -53,12 +63,15 @@ this.lock = lock;
       var lock = directory.openLock("lock");
       if (lock.tryLock() == null) {
         lock.close();
-        throw new StorageException.Busy("another snapshotter uses %s; give each its own --root".formatted(root));
+        throw new StorageException.Busy(
+            "another snapshotter uses %s; give each its own --root".formatted(root));
       }
       if (!directory.exists(INSTANCE)) {
-        directory.write(INSTANCE, UUID.randomUUID().toString().getBytes(UTF_8), TrustedDirectory.PRIVATE);
+        directory.write(
+            INSTANCE, UUID.randomUUID().toString().getBytes(UTF_8), TrustedDirectory.PRIVATE);
       }
-      var store = new LayerStore(root, new String(directory.read(INSTANCE, MAX_BYTES), UTF_8), lock);
+      var store =
+          new LayerStore(root, new String(directory.read(INSTANCE, MAX_BYTES), UTF_8), lock);
       for (var file : directory.list()) {
         if (file.endsWith(SUFFIX)) {
           var tree = Json.read(root.resolve(file).toString(), directory.read(file, MAX_BYTES));
@@ -101,9 +114,11 @@ this.lock = lock;
   }
 
   @Override
-public void close() throws IOException { lock.close(); }
+  public void close() throws IOException {
+    lock.close();
+  }
 
-private static String file(Layer layer) {
+  private static String file(Layer layer) {
     return URLEncoder.encode(layer.volume(), UTF_8) + SUFFIX;
   }
 }

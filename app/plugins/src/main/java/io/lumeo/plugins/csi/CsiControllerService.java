@@ -1,27 +1,29 @@
 package io.lumeo.plugins.csi;
 
-import java.util.stream.Stream;
-import java.util.UUID;
-import java.util.ArrayList;
-import io.lumeo.service.cluster.ClusterService;
-import io.lumeo.grpc.generated.Csi;
+import static io.lumeo.grpc.GrpcService.error;
+import static io.lumeo.plugins.csi.CsiDriver.require;
+
 import com.google.protobuf.Empty;
-import io.lumeo.grpc.GrpcService;
-import io.lumeo.common.text.HumanFormat;
-import java.io.IOException;
+import io.grpc.Status.Code;
 import io.lumeo.common.json.Json;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.grpc.GrpcService;
+import io.lumeo.grpc.generated.Csi;
+import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.VolumeTags;
-import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
-import static io.lumeo.plugins.csi.CsiDriver.require;
-import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /// The volume methods of CSI's Controller service. A volume's ID is its UUID.
 record CsiControllerService(CsiDriver driver) {
   private static final int CREATE_DELETE_VOLUME = 1;
@@ -49,15 +51,27 @@ record CsiControllerService(CsiDriver driver) {
         .unary("ControllerGetCapabilities", Empty.getDefaultInstance(), _ -> capabilities())
         .unary("CreateVolume", Csi.CreateVolumeRequest.getDefaultInstance(), this::create)
         .action("DeleteVolume", Csi.Id.getDefaultInstance(), this::delete)
-        .unary("ValidateVolumeCapabilities", Csi.ValidateCapabilitiesRequest.getDefaultInstance(), this::validate)
+        .unary(
+            "ValidateVolumeCapabilities",
+            Csi.ValidateCapabilitiesRequest.getDefaultInstance(),
+            this::validate)
         .unary("ListVolumes", Csi.ListRequest.getDefaultInstance(), this::list)
         .unary("ControllerGetVolume", Csi.Id.getDefaultInstance(), this::get)
         .unary("GetCapacity", Csi.GetCapacityRequest.getDefaultInstance(), this::capacity);
     if (driver.shared) {
       service
-          .action("ControllerPublishVolume", Csi.ControllerPublishRequest.getDefaultInstance(), this::publish)
-          .action("ControllerUnpublishVolume", Csi.ControllerUnpublishRequest.getDefaultInstance(), this::unpublish)
-          .unary("ControllerExpandVolume", Csi.ControllerExpandRequest.getDefaultInstance(), this::expand);
+          .action(
+              "ControllerPublishVolume",
+              Csi.ControllerPublishRequest.getDefaultInstance(),
+              this::publish)
+          .action(
+              "ControllerUnpublishVolume",
+              Csi.ControllerUnpublishRequest.getDefaultInstance(),
+              this::unpublish)
+          .unary(
+              "ControllerExpandVolume",
+              Csi.ControllerExpandRequest.getDefaultInstance(),
+              this::expand);
     }
   }
 
@@ -66,30 +80,44 @@ record CsiControllerService(CsiDriver driver) {
     var types =
         new ArrayList<>(
             List.of(
-                CREATE_DELETE_VOLUME, LIST_VOLUMES, GET_CAPACITY, CREATE_DELETE_SNAPSHOT, LIST_SNAPSHOTS, CLONE_VOLUME,
-                VOLUME_CONDITION, GET_VOLUME, SINGLE_NODE_MULTI_WRITER, GET_SNAPSHOT));
+                CREATE_DELETE_VOLUME,
+                LIST_VOLUMES,
+                GET_CAPACITY,
+                CREATE_DELETE_SNAPSHOT,
+                LIST_SNAPSHOTS,
+                CLONE_VOLUME,
+                VOLUME_CONDITION,
+                GET_VOLUME,
+                SINGLE_NODE_MULTI_WRITER,
+                GET_SNAPSHOT));
     if (driver.shared) {
       types.addAll(List.of(PUBLISH_UNPUBLISH_VOLUME, LIST_VOLUMES_PUBLISHED_NODES, EXPAND_VOLUME));
     }
     return CsiDriver.capabilities(types);
   }
 
-  private Csi.VolumeResponse create(Csi.CreateVolumeRequest request) throws StorageSystemException, IOException {
+  private Csi.VolumeResponse create(Csi.CreateVolumeRequest request)
+      throws StorageSystemException, IOException {
     require("volume_capabilities", request.getVolumeCapabilitiesCount() > 0);
     request.getVolumeCapabilitiesList().forEach(CsiDriver::requireSupported);
     if (request.getMutableCount() > 0) {
-      throw error(Code.INVALID_ARGUMENT, "mutable parameters are not supported; use a storage class");
+      throw error(
+          Code.INVALID_ARGUMENT, "mutable parameters are not supported; use a storage class");
     }
     var requisite = request.getAccessibilityRequirements().getRequisiteList();
     if (!requisite.isEmpty() && requisite.stream().noneMatch(driver::isAccessibleFrom)) {
-      throw error(Code.RESOURCE_EXHAUSTED, "this driver creates volumes only on node " + driver.node);
+      throw error(
+          Code.RESOURCE_EXHAUSTED, "this driver creates volumes only on node " + driver.node);
     }
     var parameters = StorageClassParameters.parse(request.getParametersMap());
     var source = request.getVolumeContentSource();
     var name = CsiTag.NAME.with(CsiTag.hash(request.getName()));
     var fingerprint = CsiTag.REQUEST.with(CsiTag.hash(fingerprint(parameters, source)));
     try (var _ = driver.lock("name", request.getName())) {
-      var existing = driver.storage.list().stream().filter(it -> !it.isSnapshot() && it.tags().contains(name)).findFirst();
+      var existing =
+          driver.storage.list().stream()
+              .filter(it -> !it.isSnapshot() && it.tags().contains(name))
+              .findFirst();
       var volume =
           existing.isPresent()
               ? resume(existing.get(), fingerprint, request.getCapacityRange())
@@ -102,24 +130,34 @@ record CsiControllerService(CsiDriver driver) {
     }
   }
 
-  private static String fingerprint(StorageClassParameters parameters, Csi.VolumeContentSource source) {
+  private static String fingerprint(
+      StorageClassParameters parameters, Csi.VolumeContentSource source) {
     return Json.writeString(
-        List.of(parameters.pool(), parameters.tags(), parameters.options(), source.getSnapshot().getId(), source.getVolume().getId()));
+        List.of(
+            parameters.pool(),
+            parameters.tags(),
+            parameters.options(),
+            source.getSnapshot().getId(),
+            source.getVolume().getId()));
   }
 
   /// Finishes an earlier call with the same name.
   private Volume resume(Volume existing, String fingerprint, Csi.CapacityRange range)
       throws StorageSystemException, IOException {
     long sizeBytes = Math.max(existing.sizeBytes(), Long.parseLong(CsiTag.SIZE.of(existing)));
-    if (!existing.tags().contains(fingerprint) || sizeBytes < range.getRequiredBytes() || exceeds(sizeBytes, range)) {
+    if (!existing.tags().contains(fingerprint)
+        || sizeBytes < range.getRequiredBytes()
+        || exceeds(sizeBytes, range)) {
       throw error(
           Code.ALREADY_EXISTS,
-          "volume '%s' exists with another size, source or parameters; choose another name".formatted(existing.name()));
+          "volume '%s' exists with another size, source or parameters; choose another name"
+              .formatted(existing.name()));
     }
     return driver.storage.grow(existing, sizeBytes);
   }
 
-  private Volume provision(Csi.CreateVolumeRequest request, StorageClassParameters parameters, List<String> identity)
+  private Volume provision(
+      Csi.CreateVolumeRequest request, StorageClassParameters parameters, List<String> identity)
       throws StorageSystemException, IOException {
     var range = request.getCapacityRange();
     var source = source(request);
@@ -130,20 +168,26 @@ record CsiControllerService(CsiDriver driver) {
           "the source has %d bytes; request at least that size".formatted(source.sizeBytes()));
     }
     var tags = new ArrayList<>(identity);
-    tags.addAll(List.of("csi", CsiTag.SIZE.with(sizeBytes), CsiTag.OVERCOMMIT.with(parameters.overcommit())));
+    tags.addAll(
+        List.of(
+            "csi", CsiTag.SIZE.with(sizeBytes), CsiTag.OVERCOMMIT.with(parameters.overcommit())));
     tags.addAll(parameters.tags());
     Volume volume;
     synchronized (driver) { // concurrent calls must not count the same capacity
       var pool = pool(source == null ? parameters.pool() : source.pool());
       requireCapacity(pool, parameters.overcommit(), sizeBytes);
 
-var name = CsiTag.volumeName(request.getName());
-      volume = driver.storage.create(new ProvisioningSpec(pool.uuid(), name, sizeBytes, source, tags, parameters.options()));
+      var name = CsiTag.volumeName(request.getName());
+      volume =
+          driver.storage.create(
+              new ProvisioningSpec(
+                  pool.uuid(), name, sizeBytes, source, tags, parameters.options()));
     }
     if (exceeds(volume.sizeBytes(), range)) {
       driver.storage.delete(volume);
       throw error(
-          Code.OUT_OF_RANGE, "the pool rounds the size up to %d bytes; raise the limit".formatted(volume.sizeBytes()));
+          Code.OUT_OF_RANGE,
+          "the pool rounds the size up to %d bytes; raise the limit".formatted(volume.sizeBytes()));
     }
     return volume;
   }
@@ -154,13 +198,15 @@ var name = CsiTag.volumeName(request.getName());
     var overcommit = CsiTag.OVERCOMMIT.of(volume);
     synchronized (driver) {
       if (!overcommit.isEmpty()) {
-        requireCapacity(pool(volume.pool()), Double.parseDouble(overcommit), sizeBytes - volume.sizeBytes());
+        requireCapacity(
+            pool(volume.pool()), Double.parseDouble(overcommit), sizeBytes - volume.sizeBytes());
       }
       return driver.storage.grow(volume, sizeBytes);
     }
   }
 
-  private void requireCapacity(Pool pool, double overcommit, long bytes) throws StorageSystemException, IOException {
+  private void requireCapacity(Pool pool, double overcommit, long bytes)
+      throws StorageSystemException, IOException {
     long available = availableBytes(pool, overcommit);
     if (bytes > available) {
       throw error(
@@ -171,27 +217,35 @@ var name = CsiTag.volumeName(request.getName());
   }
 
   /// The total size of the volumes that a pool can still take; 0 if it is full.
-  private long availableBytes(Pool pool, double overcommit) throws StorageSystemException, IOException {
+  private long availableBytes(Pool pool, double overcommit)
+      throws StorageSystemException, IOException {
     var space = pool.usableSpace();
     long provisioned =
         driver.storage.list().stream()
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())
             .mapToLong(Volume::sizeBytes)
             .sum();
-    return space.freeBytes() == 0 ? 0 : Math.max(0, (long) (space.sizeBytes() * overcommit) - provisioned);
+    return space.freeBytes() == 0
+        ? 0
+        : Math.max(0, (long) (space.sizeBytes() * overcommit) - provisioned);
   }
 
   /// A local source may be on another node, and Kubernetes tries another only after
   /// `RESOURCE_EXHAUSTED`.
-  private @Nullable Volume source(Csi.CreateVolumeRequest request) throws StorageSystemException, IOException {
+  private @Nullable Volume source(Csi.CreateVolumeRequest request)
+      throws StorageSystemException, IOException {
     if (!request.hasVolumeContentSource()) {
       return null;
     }
     var source = request.getVolumeContentSource();
     var id = source.hasSnapshot() ? source.getSnapshot().getId() : source.getVolume().getId();
-    if (!driver.shared && request.getAccessibilityRequirements().getRequisiteCount() > 0 && driver.storage.find(id).isEmpty()) {
+    if (!driver.shared
+        && request.getAccessibilityRequirements().getRequisiteCount() > 0
+        && driver.storage.find(id).isEmpty()) {
       throw error(
-          Code.RESOURCE_EXHAUSTED, "source %s is not on node %s; run the pod on the node that has it".formatted(id, driver.node));
+          Code.RESOURCE_EXHAUSTED,
+          "source %s is not on node %s; run the pod on the node that has it"
+              .formatted(id, driver.node));
     }
     return source.hasSnapshot() ? driver.snapshot(id) : driver.volume(id);
   }
@@ -202,7 +256,8 @@ var name = CsiTag.volumeName(request.getName());
       if (driver.shared && !pool.supports(StorageCapability.NODES)) {
         throw error(
             Code.INVALID_ARGUMENT,
-            "pool '%s' cannot revoke a lost node's access; run the driver without --shared".formatted(pool.name()));
+            "pool '%s' cannot revoke a lost node's access; run the driver without --shared"
+                .formatted(pool.name()));
       }
       return pool;
     } catch (StorageSystemException.NotFound | StorageSystemException.Refused e) {
@@ -222,7 +277,9 @@ var name = CsiTag.volumeName(request.getName());
             ? (required + ALIGNMENT_BYTES - 1) & -ALIGNMENT_BYTES
             : limit > 0 ? Math.min(defaultBytes, limit & -ALIGNMENT_BYTES) : defaultBytes;
     if (sizeBytes <= 0 || exceeds(sizeBytes, range)) {
-      throw error(Code.OUT_OF_RANGE, "capacity_range must include a multiple of %d bytes".formatted(ALIGNMENT_BYTES));
+      throw error(
+          Code.OUT_OF_RANGE,
+          "capacity_range must include a multiple of %d bytes".formatted(ALIGNMENT_BYTES));
     }
     return sizeBytes;
   }
@@ -240,13 +297,15 @@ var name = CsiTag.volumeName(request.getName());
       if (CsiTag.NAME.of(volume.get()).isEmpty()) {
         throw error(
             Code.FAILED_PRECONDITION,
-            "volume '%s' was not created by this driver; use the reclaim policy Retain".formatted(volume.get().name()));
+            "volume '%s' was not created by this driver; use the reclaim policy Retain"
+                .formatted(volume.get().name()));
       }
       driver.storage.delete(volume.get());
     }
   }
 
-  private void publish(Csi.ControllerPublishRequest request) throws StorageSystemException, IOException {
+  private void publish(Csi.ControllerPublishRequest request)
+      throws StorageSystemException, IOException {
     var node = request.getNodeId();
     require("node_id", !node.isEmpty());
     CsiDriver.requireSupported(request.getVolumeCapability());
@@ -257,17 +316,23 @@ var name = CsiTag.volumeName(request.getName());
       if (other.isPresent()) {
         throw error(
             Code.FAILED_PRECONDITION,
-            "volume '%s' is published to node %s; unpublish it first".formatted(volume.name(), other.get()));
-      } if (publishedNode(volume).isEmpty()) { restrictTo(volume, node); }
+            "volume '%s' is published to node %s; unpublish it first"
+                .formatted(volume.name(), other.get()));
+      }
+      if (publishedNode(volume).isEmpty()) {
+        restrictTo(volume, node);
+      }
     }
   }
 
   /// The masters revoke the node's access, so this needs no help from a node that is lost.
-  private void unpublish(Csi.ControllerUnpublishRequest request) throws StorageSystemException, IOException {
+  private void unpublish(Csi.ControllerUnpublishRequest request)
+      throws StorageSystemException, IOException {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       var volume = driver.findVolume(request.getVolumeId());
       var node = volume.flatMap(CsiControllerService::publishedNode);
-      if (node.filter(it -> request.getNodeId().isEmpty() || it.equals(request.getNodeId())).isPresent()) {
+      if (node.filter(it -> request.getNodeId().isEmpty() || it.equals(request.getNodeId()))
+          .isPresent()) {
         restrictTo(volume.orElseThrow(), NO_NODE);
       }
     }
@@ -278,11 +343,12 @@ var name = CsiTag.volumeName(request.getName());
         Stream.concat(
             VolumeTags.attachedToIn(volume.tags()).map(VolumeTags::attachedTo).stream(),
             VolumeTags.attachmentIn(volume.tags()).map(VolumeTags::attachment).stream());
-    var next = List.of(VolumeTags.attachedTo(node), VolumeTags.attachment(UUID.randomUUID().toString()));
+    var next =
+        List.of(VolumeTags.attachedTo(node), VolumeTags.attachment(UUID.randomUUID().toString()));
     driver.storage.retag(volume, next, current.toList());
   }
 
-private static Optional<String> publishedNode(Volume volume) {
+  private static Optional<String> publishedNode(Volume volume) {
     return VolumeTags.attachedToIn(volume.tags()).filter(node -> !node.equals(NO_NODE));
   }
 
@@ -298,17 +364,22 @@ private static Optional<String> publishedNode(Volume volume) {
         .findFirst()
         .ifPresentOrElse(
             response::setMessage,
-            () -> response.setConfirmed(
-                Csi.ValidateCapabilitiesResponse.Confirmed.newBuilder().addAllVolumeCapabilities(capabilities)));
+            () ->
+                response.setConfirmed(
+                    Csi.ValidateCapabilitiesResponse.Confirmed.newBuilder()
+                        .addAllVolumeCapabilities(capabilities)));
     return response.build();
   }
 
   /// Includes static volumes while they are published, because Kubernetes attaches a volume again
   /// if it is not listed.
-  private Csi.ListVolumesResponse list(Csi.ListRequest request) throws StorageSystemException, IOException {
+  private Csi.ListVolumesResponse list(Csi.ListRequest request)
+      throws StorageSystemException, IOException {
     var own =
         driver.storage.list().stream()
-            .filter(it -> !it.isSnapshot() && (!CsiTag.NAME.of(it).isEmpty() || publishedNode(it).isPresent()));
+            .filter(it ->
+                !it.isSnapshot()
+                    && (!CsiTag.NAME.of(it).isEmpty() || publishedNode(it).isPresent()));
     var page = CsiDriver.Page.of(own, request);
     return Csi.ListVolumesResponse.newBuilder()
         .addAllEntries(page.entries().stream().map(this::withStatus).toList())
@@ -321,7 +392,8 @@ private static Optional<String> publishedNode(Volume volume) {
     return withStatus(driver.volume(request.getId()));
   }
 
-  private Csi.GetCapacityResponse capacity(Csi.GetCapacityRequest request) throws StorageSystemException, IOException {
+  private Csi.GetCapacityResponse capacity(Csi.GetCapacityRequest request)
+      throws StorageSystemException, IOException {
     var parameters = StorageClassParameters.parse(request.getParametersMap());
     long available =
         driver.isAccessibleFrom(request.getAccessibleTopology())
@@ -330,17 +402,22 @@ private static Optional<String> publishedNode(Volume volume) {
     return Csi.GetCapacityResponse.newBuilder().setAvailableCapacity(available).build();
   }
 
-  private Csi.ExpandResponse expand(Csi.ControllerExpandRequest request) throws StorageSystemException, IOException {
+  private Csi.ExpandResponse expand(Csi.ControllerExpandRequest request)
+      throws StorageSystemException, IOException {
     require("capacity_range", request.hasCapacityRange());
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       var volume = driver.volume(request.getVolumeId());
       var grown = grow(volume, request.getCapacityRange());
-      return Csi.ExpandResponse.newBuilder().setCapacityBytes(grown.sizeBytes()).setNodeExpansionRequired(true).build();
+      return Csi.ExpandResponse.newBuilder()
+          .setCapacityBytes(grown.sizeBytes())
+          .setNodeExpansionRequired(true)
+          .build();
     }
   }
 
   private Csi.Volume.Builder describe(Volume volume) {
-    var described = Csi.Volume.newBuilder().setVolumeId(volume.uuid()).setCapacityBytes(volume.sizeBytes());
+    var described =
+        Csi.Volume.newBuilder().setVolumeId(volume.uuid()).setCapacityBytes(volume.sizeBytes());
     driver.topology().ifPresent(described::addAccessibleTopology);
     return described;
   }
@@ -348,7 +425,9 @@ private static Optional<String> publishedNode(Volume volume) {
   private Csi.VolumeResponse withStatus(Volume volume) {
     var health = volume.health();
     var condition =
-        Csi.VolumeCondition.newBuilder().setAbnormal(!health.isOk()).setMessage(health.isOk() ? "healthy" : health.message());
+        Csi.VolumeCondition.newBuilder()
+            .setAbnormal(!health.isOk())
+            .setMessage(health.isOk() ? "healthy" : health.message());
     var status = Csi.VolumeResponse.Status.newBuilder().setVolumeCondition(condition);
     publishedNode(volume).ifPresent(status::addPublishedNodeIds);
     return Csi.VolumeResponse.newBuilder().setVolume(describe(volume)).setStatus(status).build();

@@ -1,26 +1,28 @@
 package io.lumeo.plugins.csi;
 
+import static io.lumeo.grpc.GrpcService.error;
+
+import com.google.protobuf.BoolValue;
+import com.google.protobuf.Empty;
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import io.lumeo.grpc.GrpcService;
+import io.lumeo.grpc.generated.Csi;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.service.volume.ProvisioningService;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import io.lumeo.service.mount.AttachmentService;
-import com.google.protobuf.BoolValue;
 import java.util.Comparator;
-import java.util.concurrent.ConcurrentHashMap;
-import io.lumeo.grpc.generated.Csi;
-import com.google.protobuf.Empty;
-import io.lumeo.service.mount.FileSystemType;
-import io.lumeo.grpc.GrpcService;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import io.lumeo.service.volume.ProvisioningService;
 import java.util.Set;
-import io.grpc.StatusRuntimeException;
-import io.lumeo.storage.StorageSystemException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import io.lumeo.storage.Volume;
-import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
+
 /// The CSI driver for one storage system: its identity, and the state that its services share.
 /// Thread-safe.
 public final class CsiDriver {
@@ -41,7 +43,8 @@ public final class CsiDriver {
   /// Creates a driver.
   ///
   /// @param shared whether every node reaches the same system; otherwise volumes stay on `node`
-  public CsiDriver(String name, String version, String node, boolean shared, AttachmentService attachments) {
+  public CsiDriver(
+      String name, String version, String node, boolean shared, AttachmentService attachments) {
     this.name = name;
     this.version = version;
     this.node = node;
@@ -57,7 +60,11 @@ public final class CsiDriver {
     new CsiControllerService(this).addTo(controller);
     snapshots.addTo(controller);
     return List.of(
-        identity(), controller, snapshots.groups(), snapshots.metadata(), new CsiNodeService(this).service());
+        identity(),
+        controller,
+        snapshots.groups(),
+        snapshots.metadata(),
+        new CsiNodeService(this).service());
   }
 
   /// The kubelet's plug-in registration service, which makes a registrar sidecar unnecessary.
@@ -85,21 +92,33 @@ public final class CsiDriver {
 
   private GrpcService identity() {
     var empty = Empty.getDefaultInstance();
-    var services = new ArrayList<>(List.of(CONTROLLER_SERVICE, GROUP_CONTROLLER_SERVICE, SNAPSHOT_METADATA_SERVICE));
+    var services =
+        new ArrayList<>(
+            List.of(CONTROLLER_SERVICE, GROUP_CONTROLLER_SERVICE, SNAPSHOT_METADATA_SERVICE));
     if (!shared) {
       services.add(VOLUME_ACCESSIBILITY_CONSTRAINTS);
     }
     var online = Csi.Capability.newBuilder().setVolumeExpansion(kind(ONLINE_EXPANSION));
     return new GrpcService("csi.v1.Identity")
-        .unary("GetPluginInfo", empty, _ -> Csi.PluginInfo.newBuilder().setName(name).setVendorVersion(version).build())
-        .unary("GetPluginCapabilities", empty, _ -> capabilities(services).toBuilder().addCapabilities(online).build())
+        .unary(
+            "GetPluginInfo",
+            empty,
+            _ -> Csi.PluginInfo.newBuilder().setName(name).setVendorVersion(version).build())
+        .unary(
+            "GetPluginCapabilities",
+            empty,
+            _ -> capabilities(services).toBuilder().addCapabilities(online).build())
         // Restarting the driver would not help a storage system that is down.
-        .unary("Probe", empty, _ -> Csi.ProbeResponse.newBuilder().setReady(BoolValue.of(true)).build());
+        .unary(
+            "Probe",
+            empty,
+            _ -> Csi.ProbeResponse.newBuilder().setReady(BoolValue.of(true)).build());
   }
 
   static Csi.Capabilities capabilities(List<Integer> types) {
     var all = Csi.Capabilities.newBuilder();
-    types.forEach(type -> all.addCapabilities(Csi.Capability.newBuilder().setServiceOrRpc(kind(type))));
+    types.forEach(
+        type -> all.addCapabilities(Csi.Capability.newBuilder().setServiceOrRpc(kind(type))));
     return all.build();
   }
 
@@ -109,7 +128,9 @@ public final class CsiDriver {
 
   /// The nodes that reach the volumes; empty for all.
   Optional<Csi.Topology> topology() {
-    return shared ? Optional.empty() : Optional.of(Csi.Topology.newBuilder().putSegments(name + "/node", node).build());
+    return shared
+        ? Optional.empty()
+        : Optional.of(Csi.Topology.newBuilder().putSegments(name + "/node", node).build());
   }
 
   boolean isAccessibleFrom(Csi.Topology other) {
@@ -122,8 +143,8 @@ public final class CsiDriver {
     void close();
   }
 
-  /// Claims a name or ID for one call. A caller that has timed out repeats its call while the
-  /// first one still runs.
+  /// Claims a name or ID for one call. A caller that has timed out repeats its call while the first
+  /// one still runs.
   Lock lock(String field, String value) {
     require(field, !value.isEmpty());
     if (!busy.add(value)) {
@@ -145,7 +166,9 @@ public final class CsiDriver {
   }
 
   private StatusRuntimeException notFound(String kind, String id) {
-    return error(Code.NOT_FOUND, "%s %s does not exist%s".formatted(kind, id, shared ? "" : " on node " + node));
+    return error(
+        Code.NOT_FOUND,
+        "%s %s does not exist%s".formatted(kind, id, shared ? "" : " on node " + node));
   }
 
   static void require(String field, boolean isPresent) {
@@ -162,9 +185,11 @@ public final class CsiDriver {
       return Optional.of("a volume capability must have the access type block or mount");
     }
     if (!mode.name().startsWith("SINGLE_NODE")) {
-      return Optional.of("access mode %s is not supported; use ReadWriteOnce or ReadWriteOncePod".formatted(mode));
+      return Optional.of(
+          "access mode %s is not supported; use ReadWriteOnce or ReadWriteOncePod".formatted(mode));
     }
-    return type.isEmpty() || Stream.of(FileSystemType.values()).anyMatch(it -> it.typeName().equals(type))
+    return type.isEmpty()
+            || Stream.of(FileSystemType.values()).anyMatch(it -> it.typeName().equals(type))
         ? Optional.empty()
         : Optional.of("file system '%s' is not supported; use ext4 or xfs".formatted(type));
   }

@@ -1,18 +1,20 @@
 package io.lumeo.plugins.csi;
 
-import io.lumeo.service.mount.AttachmentService;
-import io.lumeo.grpc.generated.Csi;
-import com.google.protobuf.Empty;
-import io.lumeo.service.mount.FileSystemType;
-import java.nio.file.Files;
-import io.lumeo.grpc.GrpcService;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
-import io.lumeo.storage.StorageSystemException;
 import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
 import static io.lumeo.plugins.csi.CsiDriver.require;
+
+import com.google.protobuf.Empty;
+import io.grpc.Status.Code;
+import io.lumeo.grpc.GrpcService;
+import io.lumeo.grpc.generated.Csi;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
 /// CSI's Node service. Unpublishing, unstaging and statistics do not contact the storage system.
 record CsiNodeService(CsiDriver driver) {
   private static final int STAGE_UNSTAGE_VOLUME = 1;
@@ -24,7 +26,12 @@ record CsiNodeService(CsiDriver driver) {
   GrpcService service() {
     var capabilities =
         CsiDriver.capabilities(
-            List.of(STAGE_UNSTAGE_VOLUME, GET_VOLUME_STATS, EXPAND_VOLUME, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER));
+            List.of(
+                STAGE_UNSTAGE_VOLUME,
+                GET_VOLUME_STATS,
+                EXPAND_VOLUME,
+                VOLUME_CONDITION,
+                SINGLE_NODE_MULTI_WRITER));
     var info = Csi.NodeInfo.newBuilder().setNodeId(driver.node);
     driver.topology().ifPresent(info::setAccessibleTopology);
     var node = info.build();
@@ -78,24 +85,33 @@ record CsiNodeService(CsiDriver driver) {
     var mode = capability.getAccessMode().getMode();
     boolean readOnly = request.getReadonly() || mode == Csi.AccessMode.SINGLE_NODE_READER_ONLY;
     if (readOnly && capability.hasBlock()) {
-      throw error(Code.INVALID_ARGUMENT, "a raw block volume cannot be published read-only; use a clone");
+      throw error(
+          Code.INVALID_ARGUMENT, "a raw block volume cannot be published read-only; use a clone");
     }
-    try (var _ = driver.lock("volume_id", id)) { if (request.getStagingTargetPath().isEmpty()) {
-        throw error(Code.FAILED_PRECONDITION, "staging_target_path is required; stage the volume first");
+    try (var _ = driver.lock("volume_id", id)) {
+      if (request.getStagingTargetPath().isEmpty()) {
+        throw error(
+            Code.FAILED_PRECONDITION, "staging_target_path is required; stage the volume first");
       }
-      var source = ensureStaged(id, path("staging_target_path", request.getStagingTargetPath()), capability);
+      var source =
+          ensureStaged(id, path("staging_target_path", request.getStagingTargetPath()), capability);
       if (mode == Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER
           && driver.attachments.status(id, target).isEmpty()
-          && driver.attachments.mountPoints(id).stream().anyMatch(other -> !isSameDirectory(other, source))) {
-        throw error(Code.FAILED_PRECONDITION, "volume %s allows one writer, and is already published".formatted(id));
+          && driver.attachments.mountPoints(id).stream()
+              .anyMatch(other -> !isSameDirectory(other, source))) {
+        throw error(
+            Code.FAILED_PRECONDITION,
+            "volume %s allows one writer, and is already published".formatted(id));
       }
-      driver.attachments.bind(id, source, target, readOnly, capability.getMount().getMountFlagsList());
+      driver.attachments.bind(
+          id, source, target, readOnly, capability.getMount().getMountFlagsList());
     }
   }
 
   /// Mount propagation also shows a mount below each bind mount of one of its ancestors.
   private static boolean isSameDirectory(Path mountPoint, Path staging) {
-    return mountPoint.endsWith(staging.subpath(Math.max(0, staging.getNameCount() - 2), staging.getNameCount()));
+    return mountPoint.endsWith(
+        staging.subpath(Math.max(0, staging.getNameCount() - 2), staging.getNameCount()));
   }
 
   private void unpublish(Csi.NodePathRequest request) throws IOException {
@@ -112,14 +128,20 @@ record CsiNodeService(CsiDriver driver) {
     var stats =
         Csi.VolumeStats.newBuilder()
             .setVolumeCondition(
-                Csi.VolumeCondition.newBuilder().setAbnormal(problem != null).setMessage(problem == null ? "healthy" : problem));
+                Csi.VolumeCondition.newBuilder()
+                    .setAbnormal(problem != null)
+                    .setMessage(problem == null ? "healthy" : problem));
     var bytes = Csi.VolumeStats.Usage.newBuilder().setUnit(Csi.VolumeStats.Unit.BYTES);
     var usage = status.usage();
     if (usage == null) {
       return stats.addUsage(bytes.setTotal(status.deviceBytes())).build();
     }
     return stats
-        .addUsage(bytes.setTotal(usage.sizeBytes()).setUsed(usage.usedBytes()).setAvailable(usage.availableBytes()))
+        .addUsage(
+            bytes
+                .setTotal(usage.sizeBytes())
+                .setUsed(usage.usedBytes())
+                .setAvailable(usage.availableBytes()))
         .addUsage(
             Csi.VolumeStats.Usage.newBuilder()
                 .setUnit(Csi.VolumeStats.Unit.INODES)
@@ -130,7 +152,8 @@ record CsiNodeService(CsiDriver driver) {
   }
 
   /// Also grows the volume itself, which for a local volume no controller has done.
-  private Csi.ExpandResponse expand(Csi.NodeExpandRequest request) throws StorageSystemException, IOException {
+  private Csi.ExpandResponse expand(Csi.NodeExpandRequest request)
+      throws StorageSystemException, IOException {
     try (var _ = driver.lock("volume_id", request.getVolumeId())) {
       status(request.getVolumeId(), request.getVolumePath());
       var volume = driver.volume(request.getVolumeId());
@@ -146,7 +169,8 @@ record CsiNodeService(CsiDriver driver) {
     return driver
         .attachments
         .status(id, Path.of(path))
-        .orElseThrow(() -> error(Code.NOT_FOUND, "volume %s is not mounted at %s".formatted(id, path)));
+        .orElseThrow(
+            () -> error(Code.NOT_FOUND, "volume %s is not mounted at %s".formatted(id, path)));
   }
 
   private static Path path(String field, String value) {

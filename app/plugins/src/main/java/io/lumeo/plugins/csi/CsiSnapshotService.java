@@ -1,24 +1,26 @@
 package io.lumeo.plugins.csi;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import io.lumeo.grpc.generated.Csi;
+import static io.lumeo.grpc.GrpcService.error;
+import static io.lumeo.plugins.csi.CsiDriver.require;
+
 import com.google.protobuf.Empty;
-import java.util.stream.Gatherers;
+import io.grpc.Status.Code;
 import io.lumeo.grpc.GrpcService;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Set;
+import io.lumeo.grpc.generated.Csi;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
-import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
-import static io.lumeo.plugins.csi.CsiDriver.require;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
 /// The snapshot methods of CSI's Controller service, and the GroupController and SnapshotMetadata
 /// services. A snapshot's ID is its UUID. Snapshots are crash-consistent: nothing is frozen.
 record CsiSnapshotService(CsiDriver driver) {
@@ -29,7 +31,10 @@ record CsiSnapshotService(CsiDriver driver) {
     controller
         .unary("CreateSnapshot", Csi.CreateSnapshotRequest.getDefaultInstance(), this::create)
         .action("DeleteSnapshot", Csi.Id.getDefaultInstance(), this::delete)
-        .unary("GetSnapshot", Csi.Id.getDefaultInstance(), request -> response(snapshot("snapshot_id", request.getId())))
+        .unary(
+            "GetSnapshot",
+            Csi.Id.getDefaultInstance(),
+            request -> response(snapshot("snapshot_id", request.getId())))
         .unary("ListSnapshots", Csi.ListRequest.getDefaultInstance(), this::list);
   }
 
@@ -37,9 +42,18 @@ record CsiSnapshotService(CsiDriver driver) {
     var capabilities = CsiDriver.capabilities(List.of(CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT));
     return new GrpcService("csi.v1.GroupController")
         .unary("GroupControllerGetCapabilities", Empty.getDefaultInstance(), _ -> capabilities)
-        .unary("CreateVolumeGroupSnapshot", Csi.CreateGroupSnapshotRequest.getDefaultInstance(), this::createGroup)
-        .action("DeleteVolumeGroupSnapshot", Csi.GroupSnapshotRequest.getDefaultInstance(), this::deleteGroup)
-        .unary("GetVolumeGroupSnapshot", Csi.GroupSnapshotRequest.getDefaultInstance(), this::getGroup);
+        .unary(
+            "CreateVolumeGroupSnapshot",
+            Csi.CreateGroupSnapshotRequest.getDefaultInstance(),
+            this::createGroup)
+        .action(
+            "DeleteVolumeGroupSnapshot",
+            Csi.GroupSnapshotRequest.getDefaultInstance(),
+            this::deleteGroup)
+        .unary(
+            "GetVolumeGroupSnapshot",
+            Csi.GroupSnapshotRequest.getDefaultInstance(),
+            this::getGroup);
   }
 
   GrpcService metadata() {
@@ -47,24 +61,32 @@ record CsiSnapshotService(CsiDriver driver) {
         .streaming(
             "GetMetadataAllocated",
             Csi.MetadataAllocatedRequest.getDefaultInstance(),
-            request -> ranges(
-                snapshot("snapshot_id", request.getSnapshotId()), null, request.getStartingOffset(), request.getMaxResults()))
+            request ->
+                ranges(
+                    snapshot("snapshot_id", request.getSnapshotId()),
+                    null,
+                    request.getStartingOffset(),
+                    request.getMaxResults()))
         .streaming("GetMetadataDelta", Csi.MetadataDeltaRequest.getDefaultInstance(), this::delta);
   }
 
-  private Csi.SnapshotResponse create(Csi.CreateSnapshotRequest request) throws StorageSystemException, IOException {
+  private Csi.SnapshotResponse create(Csi.CreateSnapshotRequest request)
+      throws StorageSystemException, IOException {
     require("source_volume_id", !request.getSourceVolumeId().isEmpty());
-    return response(take(request.getName(), Set.of(request.getSourceVolumeId()), CsiTag.NAME).getFirst());
+    return response(
+        take(request.getName(), Set.of(request.getSourceVolumeId()), CsiTag.NAME).getFirst());
   }
 
   private Csi.GroupSnapshotResponse createGroup(Csi.CreateGroupSnapshotRequest request)
       throws StorageSystemException, IOException {
     require("source_volume_ids", request.getSourceVolumeIdsCount() > 0);
-    return group(take(request.getName(), Set.copyOf(request.getSourceVolumeIdsList()), CsiTag.GROUP));
+    return group(
+        take(request.getName(), Set.copyOf(request.getSourceVolumeIdsList()), CsiTag.GROUP));
   }
 
   /// Snapshots volumes at one instant, unless an earlier call with this name has.
-  private List<Volume> take(String name, Set<String> sources, CsiTag kind) throws StorageSystemException, IOException {
+  private List<Volume> take(String name, Set<String> sources, CsiTag kind)
+      throws StorageSystemException, IOException {
     try (var _ = driver.lock("name", name)) {
       var identity = kind.with(CsiTag.hash(name));
       if (tagged(identity).isEmpty()) {
@@ -73,11 +95,18 @@ record CsiSnapshotService(CsiDriver driver) {
           volumes.add(driver.volume(source));
         }
         driver.storage.snapshot(
-            volumes, CsiTag.volumeName(name), volume -> List.of("csi", identity, CsiTag.SOURCE.with(volume.uuid())));
+            volumes,
+            CsiTag.volumeName(name),
+            volume -> List.of("csi", identity, CsiTag.SOURCE.with(volume.uuid())));
       }
       var snapshots = tagged(identity);
-      if (!snapshots.stream().map(CsiSnapshotService::sourceOf).collect(Collectors.toSet()).equals(sources)) {
-        throw error(Code.ALREADY_EXISTS, "snapshot '%s' exists with other source volumes; choose another name".formatted(name));
+      if (!snapshots.stream()
+          .map(CsiSnapshotService::sourceOf)
+          .collect(Collectors.toSet())
+          .equals(sources)) {
+        throw error(
+            Code.ALREADY_EXISTS,
+            "snapshot '%s' exists with other source volumes; choose another name".formatted(name));
       }
       return snapshots;
     }
@@ -90,25 +119,30 @@ record CsiSnapshotService(CsiDriver driver) {
         return;
       }
       if (!CsiTag.GROUP.of(snapshot).isEmpty()) {
-        throw error(Code.INVALID_ARGUMENT, "snapshot %s is part of a group snapshot; delete that".formatted(snapshot.uuid()));
+        throw error(
+            Code.INVALID_ARGUMENT,
+            "snapshot %s is part of a group snapshot; delete that".formatted(snapshot.uuid()));
       }
       if (CsiTag.NAME.of(snapshot).isEmpty()) {
         throw error(
             Code.FAILED_PRECONDITION,
-            "snapshot '%s' was not created by this driver; use the deletion policy Retain".formatted(snapshot.name()));
+            "snapshot '%s' was not created by this driver; use the deletion policy Retain"
+                .formatted(snapshot.name()));
       }
       driver.storage.delete(snapshot);
     }
   }
 
   /// A snapshot that a policy has taken is listed only by its ID, so that it can be imported.
-  private Csi.ListSnapshotsResponse list(Csi.ListRequest request) throws StorageSystemException, IOException {
+  private Csi.ListSnapshotsResponse list(Csi.ListRequest request)
+      throws StorageSystemException, IOException {
     var id = request.getSnapshotId();
     var source = request.getSourceVolumeId();
     var matching =
         driver.storage.list().stream()
             .filter(Volume::isSnapshot)
-            .filter(snapshot -> id.isEmpty() ? !CsiTag.SOURCE.of(snapshot).isEmpty() : id.equals(snapshot.uuid()))
+            .filter(snapshot ->
+                id.isEmpty() ? !CsiTag.SOURCE.of(snapshot).isEmpty() : id.equals(snapshot.uuid()))
             .filter(snapshot -> source.isEmpty() || source.equals(sourceOf(snapshot)));
     var page = CsiDriver.Page.of(matching, request);
     return Csi.ListSnapshotsResponse.newBuilder()
@@ -117,7 +151,8 @@ record CsiSnapshotService(CsiDriver driver) {
         .build();
   }
 
-  private void deleteGroup(Csi.GroupSnapshotRequest request) throws StorageSystemException, IOException {
+  private void deleteGroup(Csi.GroupSnapshotRequest request)
+      throws StorageSystemException, IOException {
     try (var _ = driver.lock("group_snapshot_id", request.getGroupSnapshotId())) {
       for (var snapshot : members(request)) {
         driver.storage.delete(snapshot);
@@ -125,17 +160,21 @@ record CsiSnapshotService(CsiDriver driver) {
     }
   }
 
-  private Csi.GroupSnapshotResponse getGroup(Csi.GroupSnapshotRequest request) throws StorageSystemException, IOException {
+  private Csi.GroupSnapshotResponse getGroup(Csi.GroupSnapshotRequest request)
+      throws StorageSystemException, IOException {
     require("group_snapshot_id", !request.getGroupSnapshotId().isEmpty());
     var members = members(request);
     if (members.isEmpty()) {
-      throw error(Code.NOT_FOUND, "group snapshot %s does not exist".formatted(request.getGroupSnapshotId()));
+      throw error(
+          Code.NOT_FOUND,
+          "group snapshot %s does not exist".formatted(request.getGroupSnapshotId()));
     }
     return group(members);
   }
 
   /// The request may name more snapshots than remain after an interrupted deletion.
-  private List<Volume> members(Csi.GroupSnapshotRequest request) throws StorageSystemException, IOException {
+  private List<Volume> members(Csi.GroupSnapshotRequest request)
+      throws StorageSystemException, IOException {
     var members = tagged(CsiTag.GROUP.with(request.getGroupSnapshotId()));
     var named = request.getSnapshotIdsList();
     if (!named.isEmpty() && !members.stream().map(Volume::uuid).allMatch(named::contains)) {
@@ -144,7 +183,8 @@ record CsiSnapshotService(CsiDriver driver) {
     return members;
   }
 
-  private List<Csi.MetadataResponse> delta(Csi.MetadataDeltaRequest request) throws StorageSystemException, IOException {
+  private List<Csi.MetadataResponse> delta(Csi.MetadataDeltaRequest request)
+      throws StorageSystemException, IOException {
     var base = snapshot("base_snapshot_id", request.getBaseSnapshotId());
     var target = snapshot("target_snapshot_id", request.getTargetSnapshotId());
     if (!sourceOf(base).equals(sourceOf(target))) {
@@ -154,10 +194,12 @@ record CsiSnapshotService(CsiDriver driver) {
   }
 
   /// A delta includes discarded ranges, which the caller then reads as zeroes.
-  private List<Csi.MetadataResponse> ranges(Volume snapshot, @Nullable String base, long offset, int maxResults)
+  private List<Csi.MetadataResponse> ranges(
+      Volume snapshot, @Nullable String base, long offset, int maxResults)
       throws StorageSystemException, IOException {
     if (offset < 0 || offset > snapshot.sizeBytes()) {
-      throw error(Code.OUT_OF_RANGE, "starting_offset must be between 0 and " + snapshot.sizeBytes());
+      throw error(
+          Code.OUT_OF_RANGE, "starting_offset must be between 0 and " + snapshot.sizeBytes());
     }
     if (maxResults < 0) {
       throw error(Code.INVALID_ARGUMENT, "max_results must not be negative");
@@ -170,14 +212,20 @@ record CsiSnapshotService(CsiDriver driver) {
     var responses =
         new SnapshotService(driver.attachments.context())
             .changes(new StorageAddress("", snapshot.uuid()), base).stream()
-            .filter(extent -> extent.end() > offset && extent.offset() < snapshot.sizeBytes())
-            .map(extent -> Csi.MetadataResponse.Block.newBuilder()
-                .setByteOffset(extent.offset())
-                .setSizeBytes(Math.min(extent.end(), snapshot.sizeBytes()) - extent.offset())
-                .build())
-            .gather(Gatherers.windowFixed(maxResults == 0 ? MAX_RANGES_PER_RESPONSE : Math.min(maxResults, MAX_RANGES_PER_RESPONSE)))
-            .map(blocks -> header.toBuilder().addAllBlockMetadata(blocks).build())
-            .toList();
+                .filter(extent -> extent.end() > offset && extent.offset() < snapshot.sizeBytes())
+                .map(extent ->
+                    Csi.MetadataResponse.Block.newBuilder()
+                        .setByteOffset(extent.offset())
+                        .setSizeBytes(
+                            Math.min(extent.end(), snapshot.sizeBytes()) - extent.offset())
+                        .build())
+                .gather(
+                    Gatherers.windowFixed(
+                        maxResults == 0
+                            ? MAX_RANGES_PER_RESPONSE
+                            : Math.min(maxResults, MAX_RANGES_PER_RESPONSE)))
+                .map(blocks -> header.toBuilder().addAllBlockMetadata(blocks).build())
+                .toList();
     return responses.isEmpty() ? List.of(header) : responses;
   }
 
@@ -187,7 +235,9 @@ record CsiSnapshotService(CsiDriver driver) {
   }
 
   private List<Volume> tagged(String tag) throws StorageSystemException, IOException {
-    return driver.storage.list().stream().filter(it -> it.isSnapshot() && it.tags().contains(tag)).toList();
+    return driver.storage.list().stream()
+        .filter(it -> it.isSnapshot() && it.tags().contains(tag))
+        .toList();
   }
 
   private static String sourceOf(Volume snapshot) {
@@ -216,7 +266,8 @@ record CsiSnapshotService(CsiDriver driver) {
         .setSourceVolumeId(sourceOf(snapshot))
         .setGroupSnapshotId(CsiTag.GROUP.of(snapshot))
         .setSizeBytes(snapshot.sizeBytes())
-        .setCreationTime(GrpcService.timestamp(Objects.requireNonNullElse(snapshot.createdAt(), Instant.EPOCH)))
+        .setCreationTime(
+            GrpcService.timestamp(Objects.requireNonNullElse(snapshot.createdAt(), Instant.EPOCH)))
         .setReadyToUse(true)
         .build();
   }

@@ -1,11 +1,11 @@
 package io.lumeo.plugins.csi;
 
-import java.util.Locale;
-import java.util.regex.Pattern;
-import java.util.UUID;
-import io.lumeo.storage.Volume;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.storage.Volume;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Pattern;
 
 /// The volume tags in which the driver keeps all of its state. They are set in the change that
 /// creates the volume, so a crash cannot separate the two.
@@ -17,8 +17,8 @@ enum CsiTag {
   /// The size in the request, in bytes. A clone reaches it in a second step.
   SIZE,
   /// The parameter `overcommit`, which also limits expansion.
-OVERCOMMIT,
-/// The ID of a snapshot's volume, which may have been deleted.
+  OVERCOMMIT,
+  /// The ID of a snapshot's volume, which may have been deleted.
   SOURCE,
   /// The ID of a snapshot's group.
   GROUP;

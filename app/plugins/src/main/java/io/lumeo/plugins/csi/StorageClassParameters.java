@@ -1,22 +1,23 @@
 package io.lumeo.plugins.csi;
 
+import static io.lumeo.grpc.GrpcService.error;
+
+import io.grpc.Status.Code;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.lumeo.storage.Pool;
 import java.util.SortedMap;
-import java.util.stream.Stream;
 import java.util.TreeMap;
-import io.lumeo.storage.Volume;
-import static io.lumeo.grpc.GrpcService.error;
-import io.grpc.Status.Code;
+import java.util.stream.Stream;
+
 /// The parameters of a Kubernetes storage class.
 ///
 /// @param pool empty for the only thin pool
 /// @param tags by which policies select the volumes
 /// @param overcommit the limit of the volumes' total size, as a multiple of the pool's size
 /// @param options all other parameters, which the pool must declare as volume options
-record StorageClassParameters(String pool, List<String> tags, double overcommit, SortedMap<String, String> options) {
+record StorageClassParameters(
+    String pool, List<String> tags, double overcommit, SortedMap<String, String> options) {
   private static final String DEFAULT_OVERCOMMIT = "10";
 
   static StorageClassParameters parse(Map<String, String> parameters) {
@@ -26,7 +27,9 @@ record StorageClassParameters(String pool, List<String> tags, double overcommit,
     var tags = Objects.requireNonNullElse(rest.remove("tags"), "");
     var overcommit = Objects.requireNonNullElse(rest.remove("overcommit"), DEFAULT_OVERCOMMIT);
     if (!overcommit.matches("[0-9]{1,6}(\\.[0-9]+)?")) {
-      throw error(Code.INVALID_ARGUMENT, "overcommit '%s' is not a ratio; write it as 1 or 2.5".formatted(overcommit));
+      throw error(
+          Code.INVALID_ARGUMENT,
+          "overcommit '%s' is not a ratio; write it as 1 or 2.5".formatted(overcommit));
     }
     return new StorageClassParameters(
         pool,
@@ -34,5 +37,4 @@ record StorageClassParameters(String pool, List<String> tags, double overcommit,
         Double.parseDouble(overcommit),
         rest);
   }
-
-  }
+}

@@ -1,37 +1,38 @@
 package io.lumeo.plugins.docker;
 
-import io.lumeo.http.ApiResponse;
-import java.util.ArrayList;
-import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cli.ByteSize;
-import io.lumeo.service.mount.FileSystemType;
-import java.nio.file.Files;
-import io.lumeo.http.HttpServer;
-import io.lumeo.http.HttpServerRequest;
-import io.lumeo.common.text.HumanFormat;
-import java.io.IOException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import java.lang.System.Logger.Level;
-import java.util.List;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.HttpServer;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.service.mount.AttachmentService;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.service.volume.ProvisioningService;
+import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
+import io.lumeo.storage.SpaceUsage;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
 import java.lang.System.Logger;
-import java.util.Map;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Optional;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import io.lumeo.service.volume.ProvisioningService;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
-import io.lumeo.storage.SpaceUsage;
-import io.lumeo.block.StorageException;
-import io.lumeo.storage.StorageSystemException;
-import java.util.stream.Stream;
 import java.util.TreeMap;
-import io.lumeo.block.TrustedDirectory;
-import io.lumeo.storage.Volume;
-import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /// Docker's volume plug-in protocol, which Podman also speaks: JSON in POST requests. The plug-in
 /// manages the volumes with the tag `docker`. Thread-safe.
 public final class DockerVolumePlugin implements HttpServer.Handler {
@@ -74,13 +75,15 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
       var arguments = body.length == 0 ? null : Json.read(body);
       var name = Json.at(arguments, "Name") instanceof String text ? text : "";
       synchronized (locks[Math.floorMod(name.hashCode(), locks.length)]) {
-        return ApiResponse.of(200, MEDIA_TYPE, Json.write(dispatch(request.rawPath(), name, arguments)));
+        return ApiResponse.of(
+            200, MEDIA_TYPE, Json.write(dispatch(request.rawPath(), name, arguments)));
       }
     } catch (StorageSystemException | IOException e) {
       // Docker asks for a volume before it creates it.
       var level = e instanceof StorageSystemException.NotFound ? Level.DEBUG : Level.WARNING;
       LOG.log(level, "{0} failed: {1}", request.rawPath(), e.getMessage());
-      return ApiResponse.of(500, MEDIA_TYPE, Json.write(Map.of("Err", String.valueOf(e.getMessage()))));
+      return ApiResponse.of(
+          500, MEDIA_TYPE, Json.write(Map.of("Err", String.valueOf(e.getMessage()))));
     }
   }
 
@@ -90,18 +93,21 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     return switch (call) {
       case "/Plugin.Activate" -> Map.of("Implements", List.of("VolumeDriver"));
       case "/VolumeDriver.Capabilities" -> Map.of("Capabilities", Map.of("Scope", "local"));
-      case "/VolumeDriver.List" -> Map.of("Volumes", volumes().map(it -> Map.of("Name", it.name())).toList());
+      case "/VolumeDriver.List" ->
+          Map.of("Volumes", volumes().map(it -> Map.of("Name", it.name())).toList());
       case "/VolumeDriver.Get" -> Map.of("Volume", describe(volume(name)));
       case "/VolumeDriver.Path" -> Map.of("Mountpoint", activeMountPoint(volume(name)));
       case "/VolumeDriver.Create" -> create(name, options(arguments));
       case "/VolumeDriver.Remove" -> remove(name);
       case "/VolumeDriver.Mount" -> mount(volume(name), id);
       case "/VolumeDriver.Unmount" -> unmount(name, id);
-      default -> throw new StorageException.Unsupported(call + " is not a call of a volume plug-in");
+      default ->
+          throw new StorageException.Unsupported(call + " is not a call of a volume plug-in");
     };
   }
 
-  private Map<String, ?> create(String name, SortedMap<String, String> options) throws StorageSystemException, IOException {
+  private Map<String, ?> create(String name, SortedMap<String, String> options)
+      throws StorageSystemException, IOException {
     var size = options.remove("size");
     var from = options.remove("from");
     var type = options.remove("fs");
@@ -114,10 +120,12 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
       tags.add(FILE_SYSTEM_TAG + FileSystemType.named(type));
     }
     var source = from == null ? null : storage.resolve(from);
-    long sizeBytes = size != null ? parseSize(size) : source == null ? DEFAULT_BYTES : source.sizeBytes();
+    long sizeBytes =
+        size != null ? parseSize(size) : source == null ? DEFAULT_BYTES : source.sizeBytes();
     if (source != null && sizeBytes < source.sizeBytes()) {
       throw new StorageException.InvalidArgument(
-          "%s has %s; omit 'size', or request at least that".formatted(from, HumanFormat.flooredBytes(source.sizeBytes())));
+          "%s has %s; omit 'size', or request at least that"
+              .formatted(from, HumanFormat.flooredBytes(source.sizeBytes())));
     }
     var existing = find(name);
     if (existing.isEmpty()) {
@@ -139,7 +147,8 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     return Map.of();
   }
 
-  private Map<String, ?> mount(Volume volume, String id) throws StorageSystemException, IOException {
+  private Map<String, ?> mount(Volume volume, String id)
+      throws StorageSystemException, IOException {
     var mountPoint = mountPoint(volume.name());
     var ids = new ArrayList<String>();
     if (!activeMountPoint(volume).isEmpty()) {
@@ -147,7 +156,9 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     }
     ids.add(id);
     var type =
-        Stream.of(FileSystemType.values()).filter(it -> volume.tags().contains(FILE_SYSTEM_TAG + it)).findFirst();
+        Stream.of(FileSystemType.values())
+            .filter(it -> volume.tags().contains(FILE_SYSTEM_TAG + it))
+            .findFirst();
     attachments.mount(volume, mountPoint, type.orElse(null), List.of("nosuid", "nodev"));
     save(volume.name(), new MountUsers(volume.uuid(), ids));
     return Map.of("Mountpoint", mountPoint.toString());
@@ -174,7 +185,8 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   }
 
   private Map<String, ?> describe(Volume volume) throws IOException {
-    var status = new TreeMap<String, Object>(Map.of("uuid", volume.uuid(), "sizeBytes", volume.sizeBytes()));
+    var status =
+        new TreeMap<String, Object>(Map.of("uuid", volume.uuid(), "sizeBytes", volume.sizeBytes()));
     if (volume.data() instanceof SpaceUsage data) {
       status.put("usedBytes", data.usedBytes());
     }
@@ -214,7 +226,8 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   }
 
   private Stream<Volume> volumes() throws StorageSystemException, IOException {
-    return storage.list().stream().filter(volume -> !volume.isSnapshot() && volume.tags().contains(TAG));
+    return storage.list().stream()
+        .filter(volume -> !volume.isSnapshot() && volume.tags().contains(TAG));
   }
 
   private Optional<Volume> find(String name) throws StorageSystemException, IOException {
@@ -224,8 +237,10 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   /// Podman recognizes a missing volume by the words "no such volume".
   private Volume volume(String name) throws StorageSystemException, IOException {
     return find(name)
-        .orElseThrow(() -> new StorageSystemException.NotFound(
-            "no such volume: '%s' does not exist, or lacks the tag '%s'".formatted(HumanFormat.sanitize(name), TAG)));
+        .orElseThrow(() ->
+            new StorageSystemException.NotFound(
+                "no such volume: '%s' does not exist, or lacks the tag '%s'"
+                    .formatted(HumanFormat.sanitize(name), TAG)));
   }
 
   private static SortedMap<String, String> options(@Nullable Object arguments) {

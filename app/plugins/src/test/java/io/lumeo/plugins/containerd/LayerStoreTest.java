@@ -1,21 +1,22 @@
 package io.lumeo.plugins.containerd;
 
-import java.nio.file.Files;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.Map;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class LayerStoreTest {
   @TempDir Path root;
 
   private static LayerStore.Layer layer(String key, LayerStore.Layer.Kind kind) {
-    return new LayerStore.Layer(key, "a/b", "", kind, Instant.EPOCH, Instant.EPOCH, Map.of("k", "v"));
+    return new LayerStore.Layer(
+        key, "a/b", "", kind, Instant.EPOCH, Instant.EPOCH, Map.of("k", "v"));
   }
 
   @Test
@@ -26,16 +27,18 @@ class LayerStoreTest {
     store.put(committed);
 
     store.close();
-var reopened = LayerStore.open(root);
+    var reopened = LayerStore.open(root);
     assertThat(reopened.all()).isEqualTo(store.all()).containsExactly(committed);
     assertThat(reopened.instance()).isEqualTo(store.instance());
     reopened.remove(committed);
-reopened.close();
+    reopened.close();
     assertThat(LayerStore.open(root).all()).isEmpty();
   }
 
   @Test
-  void damagedFileIsAnErrorAndNotAnOrphan() throws IOException { LayerStore.open(root).close(); Files.writeString(root.resolve("x.json"), "{");
+  void damagedFileIsAnErrorAndNotAnOrphan() throws IOException {
+    LayerStore.open(root).close();
+    Files.writeString(root.resolve("x.json"), "{");
     assertThatThrownBy(() -> LayerStore.open(root)).hasMessageContaining("x.json");
   }
 }

@@ -18,11 +18,11 @@ import java.util.Optional;
 ///
 /// All connections to a volume share one attachment, so a flush on any covers them all. A client of
 /// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
-/// name if there is none. Only a reconnecting client, or one with a grant, may be the destination of
-/// a live migration; see [MigratableVolume].
+/// name if there is none. Only a reconnecting client, or one with a grant, may be the destination
+/// of a live migration; see [MigratableVolume].
 ///
-/// The name `UUID#ID` opens a volume only while it has the tag [VolumeTags#attachment] with that ID.
-/// Thread-safe.
+/// The name `UUID#ID` opens a volume only while it has the tag [VolumeTags#attachment] with that
+/// ID. Thread-safe.
 public final class GatewayNbdExports implements NbdExportProvider {
   private final Gateway gateway;
 
@@ -57,9 +57,11 @@ public final class GatewayNbdExports implements NbdExportProvider {
     var export = open(uuid, false);
     try {
       if (GatewayFutures.await(gateway.listCurrent()).stream()
-          .noneMatch(it -> it.uuid().equals(uuid) && it.tags().contains(VolumeTags.attachment(id)))) {
+          .noneMatch(
+              it -> it.uuid().equals(uuid) && it.tags().contains(VolumeTags.attachment(id)))) {
         throw new StorageException.Denied(
-            "volume %s has been attached elsewhere since; unmount it on this node".formatted(export.name()));
+            "volume %s has been attached elsewhere since; unmount it on this node"
+                .formatted(export.name()));
       }
       return export;
     } catch (IOException e) {
@@ -109,7 +111,8 @@ public final class GatewayNbdExports implements NbdExportProvider {
     var names =
         new NbdExportNameResolver(
             GatewayFutures.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
-    return attach(names.find(name).map(VolumeRef::uuid).orElse(name), mayStandBy); }
+    return attach(names.find(name).map(VolumeRef::uuid).orElse(name), mayStandBy);
+  }
 
   private ReplicatedVolume attach(String volume, boolean mayStandBy) throws IOException {
     return mayStandBy ? gateway.open(volume) : gateway.attach(volume);

@@ -34,12 +34,15 @@ final class NbdClientExports implements NbdExportProvider {
   public NbdExport open(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.RECONNECT)) {
       var plain = name.substring(NbdExportPrefix.RECONNECT.length());
-      var export = otherUser == null ? server.exports().openReconnecting(plain) : openPermitted(plain).forReconnectingClient();
+      var export =
+          otherUser == null
+              ? server.exports().openReconnecting(plain)
+              : openPermitted(plain).forReconnectingClient();
       reconnectingSizeBytes = export.device().sizeBytes();
       return export;
     }
 
-boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
+    boolean refreshes = name.startsWith(NbdExportPrefix.REFRESH);
     var export = openPermitted(name.substring(refreshes ? NbdExportPrefix.REFRESH.length() : 0));
     reconnectingSizeBytes = Long.MAX_VALUE;
     if (refreshes) {

@@ -1,8 +1,7 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.driver.ClusterAdmin;
-import io.lumeo.service.ServiceContext;
 import io.lumeo.cluster.driver.AddedDisksView;
+import io.lumeo.cluster.driver.ClusterAdmin;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.ExtentView;
 import io.lumeo.cluster.driver.NodeView;
@@ -15,6 +14,7 @@ import io.lumeo.cluster.protocol.SoftwareVersion;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,11 +36,14 @@ public record ClusterService(SelectedCluster cluster) {
   ///
   /// @throws StorageSystemException.NotFound if it has none
   /// @throws IOException if the configuration is unreadable or invalid
-  public static void requireGateway(ServiceContext context, String name) throws StorageSystemException, IOException {
+  public static void requireGateway(ServiceContext context, String name)
+      throws StorageSystemException, IOException {
     var nodes = context.read("", (system, _) -> ClusterAdmin.of(system).status().nodes());
-    if (nodes.stream().noneMatch(node -> node.role() == PeerIdentity.Role.GATEWAY && node.name().equals(name))) {
+    if (nodes.stream()
+        .noneMatch(node -> node.role() == PeerIdentity.Role.GATEWAY && node.name().equals(name))) {
       throw new StorageSystemException.NotFound(
-          "the cluster has no gateway '%s'; run one with this name on that node".formatted(HumanFormat.sanitize(name)));
+          "the cluster has no gateway '%s'; run one with this name on that node"
+              .formatted(HumanFormat.sanitize(name)));
     }
   }
 

@@ -1,28 +1,26 @@
 package io.lumeo.service.mount;
 
-import java.time.Duration;
-import io.lumeo.common.RetryWindow;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.block.DeviceNumber;
-import java.nio.file.Files;
-import io.lumeo.storage.health.HostShell;
-import java.io.IOException;
-import io.lumeo.storage.plan.IncompleteCopyValidator;
-import java.util.List;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.service.local.LocalServiceContext;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.local.ResolvedStorageSystem;
-import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.StorageSystemException;
-import java.util.stream.Stream;
-import io.lumeo.storage.Volume;
+import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
-
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Attaches and mounts volumes of the default system for plug-ins. Requires root.
 ///
@@ -54,7 +52,10 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
   /// @param usage null for a raw device, and if there is a problem
   /// @param problem the reason why I/O fails or waits, or null
   public record MountStatus(
-      long deviceBytes, boolean readOnly, @Nullable FileSystemUsage usage, @Nullable String problem) {}
+      long deviceBytes,
+      boolean readOnly,
+      @Nullable FileSystemUsage usage,
+      @Nullable String problem) {}
 
   /// Resumes the attachments whose data path has died. Call it every few seconds.
   ///
@@ -84,7 +85,8 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
       throws StorageSystemException, IOException {
     var device = attach(volume);
     boolean isBlank =
-        volume.tags().contains(ProvisioningService.BLANK) && (volume.data() == null || volume.data().usedBytes() == 0);
+        volume.tags().contains(ProvisioningService.BLANK)
+            && (volume.data() == null || volume.data().usedBytes() == 0);
     if ((isBlank || volume.tags().contains(FORMATTING)) && FILE_SYSTEMS.probe(device).isEmpty()) {
       var storage = new ProvisioningService(context);
       storage.retag(volume, List.of(FORMATTING), List.of(ProvisioningService.BLANK));
@@ -94,11 +96,12 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     return requireFileSystem(volume, device, type);
   }
 
-  private FileSystemDevice requireFileSystem(Volume volume, Path device, @Nullable FileSystemType type)
+  private FileSystemDevice requireFileSystem(
+      Volume volume, Path device, @Nullable FileSystemType type)
       throws StorageSystemException, IOException {
     var found = FILE_SYSTEMS.probe(device);
 
-var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
+    var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
     var name = found.orElse("no file system");
     if (wanted.stream().noneMatch(it -> it.typeName().equals(name))) {
       throw new StorageSystemException.Refused(
@@ -107,15 +110,18 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
     }
     markUsed(volume);
     // Without discards, the space of deleted files never returns to the pool.
-    return new FileSystemDevice(device, name, FileSystemTools.requiredOptions(name, List.of("discard")));
+    return new FileSystemDevice(
+        device, name, FileSystemTools.requiredOptions(name, List.of("discard")));
   }
 
   /// Mounts a volume as in [#attachFileSystem], and grows a writable file system that is smaller
   /// than the volume. If mounting fails, the volume is detached again.
   ///
-  /// @throws StorageSystemException if the volume cannot be used, or something else is mounted there
+  /// @throws StorageSystemException if the volume cannot be used, or something else is mounted
+  ///   there
   /// @throws IOException if it cannot be attached or mounted
-  public void mount(Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
+  public void mount(
+      Volume volume, Path mountPoint, @Nullable FileSystemType type, List<String> options)
       throws StorageSystemException, IOException {
     var directory = Files.createDirectories(mountPoint).toRealPath();
     var mounted = existingMount(volume.uuid(), directory);
@@ -145,7 +151,9 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
   ///
   /// @throws StorageSystemException.AlreadyExists if `target` is mounted differently
   /// @throws IOException if it cannot be mounted
-  public void bind(String uuid, Path source, Path target, boolean readOnly, List<String> options) throws StorageSystemException, IOException { var mounted = existingMount(uuid, target);
+  public void bind(String uuid, Path source, Path target, boolean readOnly, List<String> options)
+      throws StorageSystemException, IOException {
+    var mounted = existingMount(uuid, target);
     if (mounted.isEmpty()) {
       if (Files.isDirectory(source)) {
         Files.createDirectories(target);
@@ -221,12 +229,14 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
   VolumeSource source(String system, Volume volume, boolean readOnly)
       throws StorageSystemException, IOException {
     var target = context.locator().locate(system);
-    
+
     var directory = gateway == null ? target.directory() : Optional.of(gateway);
     var own = directory.flatMap(GatewayDirectory::at);
     if (own.isPresent()) {
-      var attachment = VolumeTags.attachmentIn(volume.tags()).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id);
-      return VolumeSource.nbd(own.get().socket().toString(), volume.uuid() + attachment.orElse(""), readOnly);
+      var attachment =
+          VolumeTags.attachmentIn(volume.tags()).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id);
+      return VolumeSource.nbd(
+          own.get().socket().toString(), volume.uuid() + attachment.orElse(""), readOnly);
     }
     var address = volume.attributes().address();
     if (address == null && !volume.active() && directory.isEmpty()) {
@@ -246,7 +256,8 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
   }
 
   /// A device of another host could have the same path as one of this host.
-  private static VolumeSource localDevice(ResolvedStorageSystem target, String path, boolean readOnly)
+  private static VolumeSource localDevice(
+      ResolvedStorageSystem target, String path, boolean readOnly)
       throws StorageSystemException, IOException {
     if (!target.configured().setup().settings().location().shell().destination().isEmpty()) {
       throw new StorageSystemException.Unsupported(
@@ -268,18 +279,18 @@ var wanted = type == null ? List.of(FileSystemType.values()) : List.of(type);
   /// A server takes a moment to notice a disconnect.
   private void requireNoClient(Volume volume) throws StorageSystemException, IOException {
     var retries = new RetryWindow(Duration.ofSeconds(3), Duration.ofMillis(200));
-    while (context.read(
-        "",
-        (system, _) -> system.isInUse(volume.uuid()))) {
+    while (context.read("", (system, _) -> system.isInUse(volume.uuid()))) {
       if (!retries.awaitNextAttempt()) {
         throw new StorageSystemException.Busy(
-            "volume '%s' is in use by another client or host; disconnect that first".formatted(volume.name()));
+            "volume '%s' is in use by another client or host; disconnect that first"
+                .formatted(volume.name()));
       }
     }
   }
 
   private void markUsed(Volume volume) throws StorageSystemException, IOException {
-    new ProvisioningService(context).retag(volume, List.of(), List.of(ProvisioningService.BLANK, FORMATTING));
+    new ProvisioningService(context)
+        .retag(volume, List.of(), List.of(ProvisioningService.BLANK, FORMATTING));
   }
 
   private static void detachAfter(Exception failure, Volume volume) {

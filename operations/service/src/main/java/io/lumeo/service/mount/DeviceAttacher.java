@@ -1,28 +1,29 @@
 package io.lumeo.service.mount;
 
-import java.util.ArrayList;
-import io.lumeo.block.DeviceNumber;
-import java.time.Duration;
-import io.lumeo.block.linux.Errno;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.lumeo.common.json.Json;
-import io.lumeo.common.json.JsonRecordMapper;
-import java.lang.System.Logger.Level;
-import io.lumeo.block.linux.LinuxSyscalls;
-import java.util.List;
-import java.lang.System.Logger;
-import java.util.Optional;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import io.lumeo.common.RetryWindow;
-import java.nio.channels.SocketChannel;
-import io.lumeo.block.StorageException;
-import java.util.UUID;
-import io.lumeo.common.text.UnitFormat;
-import java.net.UnixDomainSocketAddress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.DeviceNumber;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.LinuxSyscalls;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /// Attaches volumes to this host as block devices. See `docs/design/attachments.md`.
 ///
@@ -30,7 +31,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 /// device in front of it if the kernel has them, and otherwise a FUSE file and a loop device.
 ///
 /// It keeps no state in memory: devices are found in sysfs by the attachment's directory. Every
-/// method can be repeated after a crash. Changes to one attachment are serialized, also between processes.
+/// method can be repeated after a crash. Changes to one attachment are serialized, also between
+/// processes.
 ///
 /// @param root holds a directory for each attachment, and is empty after a reboot
 record DeviceAttacher(Path root, ExternalToolRunner tools) {
@@ -64,13 +66,19 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
         throw new StorageException.Busy(
             "%s is already attached as %s, %s; unmount it first"
                 .formatted(
-                    attached.address(), device.get(), attached.readOnly() ? "read-only" : "writable"));
+                    attached.address(),
+                    device.get(),
+                    attached.readOnly() ? "read-only" : "writable"));
       }
       return device.get();
     }
-remove(directory); try { return create(directory, source);
+    remove(directory);
+    try {
+      return create(directory, source);
     } catch (IOException e) {
-      try { remove(directory); } catch (IOException cleanup) {
+      try {
+        remove(directory);
+      } catch (IOException cleanup) {
         e.addSuppressed(cleanup);
       }
       throw e;
@@ -103,7 +111,8 @@ remove(directory); try { return create(directory, source);
   }
 
   private void grow(Path directory, long sizeBytes) throws IOException {
-    var device = deviceOf(directory).orElseThrow(); if (sizeOf(device) >= sizeBytes) {
+    var device = deviceOf(directory).orElseThrow();
+    if (sizeOf(device) >= sizeBytes) {
       return;
     }
     var proxy = proxy(directory);
@@ -179,7 +188,8 @@ remove(directory); try { return create(directory, source);
           resume(directory, device.get());
         }
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "cannot resume the attachment in {0}: {1}", directory, e.getMessage());
+        LOG.log(
+            Level.WARNING, "cannot resume the attachment in {0}: {1}", directory, e.getMessage());
       }
     }
   }
@@ -189,19 +199,25 @@ remove(directory); try { return create(directory, source);
     var locks = Files.createDirectories(root.resolveSibling(root.getFileName() + ".locks"));
     var file = locks.resolve(String.valueOf(directory.getFileName()).substring(0, 2));
     int descriptor =
-        LinuxSyscalls.open(file.toString(), LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_CLOEXEC, 0600);
-    int result = descriptor < 0 ? descriptor : LinuxSyscalls.flock(descriptor, LinuxSyscalls.LOCK_EX);
+        LinuxSyscalls.open(
+            file.toString(),
+            LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_CLOEXEC,
+            0600);
+    int result =
+        descriptor < 0 ? descriptor : LinuxSyscalls.flock(descriptor, LinuxSyscalls.LOCK_EX);
     if (result < 0) {
       LinuxSyscalls.close(descriptor);
-      throw new StorageException.Failed("cannot lock %s: %s".formatted(file, Errno.describe(-result)));
+      throw new StorageException.Failed(
+          "cannot lock %s: %s".formatted(file, Errno.describe(-result)));
     }
     return () -> LinuxSyscalls.close(descriptor);
   }
 
-private Path create(Path directory, VolumeSource source) throws IOException {
+  private Path create(Path directory, VolumeSource source) throws IOException {
     Files.createDirectories(root);
     Files.createDirectory(
-        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        directory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.write(directory.resolve(SOURCE), Json.write(source));
     if (source.isDevice()) {
       return Files.createSymbolicLink(directory.resolve(DEVICE_LINK), Path.of(source.address()))
@@ -269,8 +285,9 @@ private Path create(Path directory, VolumeSource source) throws IOException {
 
   private static KernelNbdClient kernelClient() throws IOException {
     return KernelNbdClient.find()
-        .orElseThrow(() -> new StorageException.Unsupported(
-            "cannot configure NBD devices here; use the host's network namespace"));
+        .orElseThrow(() ->
+            new StorageException.Unsupported(
+                "cannot configure NBD devices here; use the host's network namespace"));
   }
 
   /// The name is hashed, because it may come from a client and a socket's path is limited.

@@ -1,14 +1,15 @@
 package io.lumeo.service.mount;
 
-import java.lang.foreign.Arena;
 import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.lumeo.block.StorageException;
+import java.util.Set;
 import java.util.stream.Stream;
-
 
 /// Probes, creates, mounts and grows the file systems of block devices.
 record FileSystemTools(ExternalToolRunner tools) {
@@ -45,7 +46,8 @@ record FileSystemTools(ExternalToolRunner tools) {
     tools.runChecked(type.debianPackage(), List.of("mkfs." + type, "-q", device.toString()));
     if (type == FileSystemType.EXT4) {
       tools.runChecked(
-          type.debianPackage(), List.of("debugfs", "-w", "-R", "rmdir lost+found", device.toString()));
+          type.debianPackage(),
+          List.of("debugfs", "-w", "-R", "rmdir lost+found", device.toString()));
     }
   }
 
@@ -55,8 +57,8 @@ record FileSystemTools(ExternalToolRunner tools) {
         MOUNT, List.of("mount", "-t", type, "-o", all, device.toString(), mountPoint.toString()));
   }
 
-  /// Adds the options that any mount of this type needs: a snapshot or clone has its origin's
-  /// UUID, and XFS mounts no UUID twice unless told to.
+  /// Adds the options that any mount of this type needs: a snapshot or clone has its origin's UUID,
+  /// and XFS mounts no UUID twice unless told to.
   static List<String> requiredOptions(String type, List<String> options) {
     return Stream.concat(options.stream(), Stream.of("nouuid").filter(_ -> type.equals("xfs")))
         .toList();
@@ -66,10 +68,11 @@ record FileSystemTools(ExternalToolRunner tools) {
   void bind(Path source, Path target, boolean readOnly, List<String> options) throws IOException {
     var all = new ArrayList<>(List.of(readOnly ? "bind,ro" : "bind"));
     options.stream().filter(Set.of("ro", "nosuid", "nodev", "noexec")::contains).forEach(all::add);
-    tools.runChecked(MOUNT, List.of("mount", "-o", String.join(",", all), source.toString(), target.toString()));
+    tools.runChecked(
+        MOUNT, List.of("mount", "-o", String.join(",", all), source.toString(), target.toString()));
   }
 
-/// Unmounts without accessing the mount point, which fails or hangs if the device is dead.
+  /// Unmounts without accessing the mount point, which fails or hangs if the device is dead.
   void unmount(String mountPoint) throws IOException {
     var outcome = tools.run(MOUNT, List.of("umount", "--no-canonicalize", mountPoint));
     if (outcome.exitCode() != 0) {
@@ -91,9 +94,12 @@ record FileSystemTools(ExternalToolRunner tools) {
   }
 
   AttachmentService.FileSystemUsage usage(Path mountPoint) throws IOException {
-    var command = List.of("stat", "--file-system", "--format=%S %b %f %a %c %d", mountPoint.toString());
+    var command =
+        List.of("stat", "--file-system", "--format=%S %b %f %a %c %d", mountPoint.toString());
     var numbers =
-        Stream.of(tools.runChecked("coreutils", command).split(" ")).mapToLong(Long::parseLong).toArray();
+        Stream.of(tools.runChecked("coreutils", command).split(" "))
+            .mapToLong(Long::parseLong)
+            .toArray();
     long blockBytes = numbers[0];
     return new AttachmentService.FileSystemUsage(
         numbers[1] * blockBytes,

@@ -1,10 +1,9 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.common.text.HumanFormat;
 import io.lumeo.block.StorageException;
-import java.util.stream.Stream;
-import java.util.List;
+import io.lumeo.common.text.HumanFormat;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /// A file system that can be created on a new volume.
 public enum FileSystemType {
@@ -38,7 +37,9 @@ public enum FileSystemType {
     return Stream.of(values())
         .filter(type -> type.typeName().equals(name))
         .findFirst()
-        .orElseThrow(() -> new StorageException.InvalidArgument(
-            "file system '%s' is not supported; use ext4 or xfs".formatted(HumanFormat.sanitize(name))));
+        .orElseThrow(() ->
+            new StorageException.InvalidArgument(
+                "file system '%s' is not supported; use ext4 or xfs"
+                    .formatted(HumanFormat.sanitize(name))));
   }
 }

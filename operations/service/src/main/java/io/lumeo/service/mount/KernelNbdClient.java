@@ -1,20 +1,20 @@
 package io.lumeo.service.mount;
 
-import java.util.Arrays;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.io.Closeable;
-import java.io.EOFException;
-import io.lumeo.block.linux.Errno;
-import java.io.IOException;
-import io.lumeo.block.linux.LinuxSyscalls;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.lumeo.block.StorageException;
-import java.util.stream.Stream;
-import io.lumeo.common.text.UnitFormat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.LinuxSyscalls;
+import io.lumeo.common.text.UnitFormat;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Connects the kernel's NBD devices to Unix sockets, through the generic netlink interface of
 /// `linux/nbd-netlink.h`. Unlike `nbd-client`, it names the device in sysfs, and can give a device
@@ -112,7 +112,7 @@ final class KernelNbdClient {
     }
   }
 
-/// Disconnects a device. Its pending requests fail.
+  /// Disconnects a device. Its pending requests fail.
   void disconnect(Path device) throws IOException {
     request(family, CMD_DISCONNECT, index(device));
   }
@@ -122,9 +122,9 @@ final class KernelNbdClient {
     return attribute(ATTR_SOCKETS | NLA_F_NESTED, attribute(SOCK_ITEM | NLA_F_NESTED, descriptor));
   }
 
-/// Connects to the default export, and returns its size and flags.
+  /// Connects to the default export, and returns its size and flags.
   private static ByteBuffer handshake(Socket connection, Path socket) throws IOException {
-connection.connect(socket);
+    connection.connect(socket);
     connection.readFully(GREETING_BYTES);
     connection.write(
         ByteBuffer.allocate(20)
@@ -185,7 +185,11 @@ connection.connect(socket);
 
   private static byte[] attribute(int type, byte[] value) {
     int length = 4 + value.length;
-    return buffer(aligned(length)).putShort((short) length).putShort((short) type).put(value).array();
+    return buffer(aligned(length))
+        .putShort((short) length)
+        .putShort((short) type)
+        .put(value)
+        .array();
   }
 
   private static int aligned(int length) {

@@ -2,7 +2,6 @@ package io.lumeo.service.mount;
 
 import org.jspecify.annotations.Nullable;
 
-
 /// A mount by `lumeo volume mount`. It is saved to [MountRecordStore] before the first step, so
 /// that a partial mount can be undone.
 ///
@@ -10,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 /// @param snapshot `VOLUME@SNAPSHOT`; null for a volume, or if it is unknown
 /// @param attachment the name of its [DeviceAttacher] attachment
 public record MountRecord(
-    String volume, @Nullable String snapshot, String mountPoint, boolean readOnly, String attachment) {
+    String volume,
+    @Nullable String snapshot,
+    String mountPoint,
+    boolean readOnly,
+    String attachment) {
 
   /// The name for messages: `VOLUME@SNAPSHOT` instead of an alias.
   public String displayName() {

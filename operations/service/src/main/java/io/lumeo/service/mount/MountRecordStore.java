@@ -35,12 +35,10 @@ final class MountRecordStore {
     return new MountRecordStore(directory.toAbsolutePath().resolve(DIRECTORY));
   }
 
-/// False if nothing is mounted from the pool in `directory`.
+  /// False if nothing is mounted from the pool in `directory`.
   static boolean mayExist(Path directory) {
     return !Files.notExists(directory.resolve(DIRECTORY), LinkOption.NOFOLLOW_LINKS);
   }
-
-  
 
   /// Reads a volume's mount record, if it has one.
   ///

@@ -1,14 +1,13 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.nbd.NbdExportPrefix;
-import java.nio.file.Files;
-import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.client.RunningServerInfo;
-import io.lumeo.block.TrustedDirectory;
-import java.util.UUID;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.PoolServerClient;
+import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.storage.StorageSystemException;
@@ -16,14 +15,17 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// Mounts volumes of any system on this host. Requires root.
 public record MountService(LocalServiceContext context) {
   /// Holds the mount records of systems that have no directory.
   private static final Path RECORDS = Path.of("/run/lumeo-mounts");
+
   /// How to mount a volume. Snapshots are always mounted read-only.
   ///
   /// @param fileSystem created if the volume was never written; or null
@@ -42,7 +44,10 @@ public record MountService(LocalServiceContext context) {
   /// @param foreignOwner of that directory, if it is neither the caller nor root
   /// @param mount null in a dry run
   public record MountResult(
-      String name, Optional<Path> directory, Optional<String> foreignOwner, @Nullable MountRecord mount) {}
+      String name,
+      Optional<Path> directory,
+      Optional<String> foreignOwner,
+      @Nullable MountRecord mount) {}
 
   /// Mounts a volume. One of another user's pool needs confirmation.
   ///
@@ -77,19 +82,22 @@ public record MountService(LocalServiceContext context) {
             : MountRecordStore.of(records).resolve(address.path());
     var mounts = new VolumeMounter(records);
     var mount =
-        mounts.find(key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
+        mounts.find(
+            key, found.map(one -> MountRecord.displayName(key, one.snapshot())).orElse(key));
     return context.dryRun() ? mount : mounts.umount(mount, force);
   }
 
   /// The directory of the address's pool, cluster or gateway.
-  private Optional<Path> directory(StorageAddress address) throws StorageSystemException, IOException {
+  private Optional<Path> directory(StorageAddress address)
+      throws StorageSystemException, IOException {
     if (context.selector().paths().isSpecified()) {
       throw new StorageException.Unsupported(
           "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
               + " as the SYSTEM of the address");
     }
     var system = address.system();
-    var named = system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
+    var named =
+        system.isEmpty() ? context.selector().directory() : StorageAddress.directoryOf(system);
     if (named.isPresent()) {
       return named;
     }
@@ -110,7 +118,9 @@ public record MountService(LocalServiceContext context) {
       VolumeMounter.requireRoot();
       Files.createDirectories(records);
       var attachments = new AttachmentService(context, null);
-      mount = mounts.mount(request, attachments.source(address.system(), found.volume(), request.readOnly()));
+      mount =
+          mounts.mount(
+              request, attachments.source(address.system(), found.volume(), request.readOnly()));
     }
     return new MountResult(request.displayName(), Optional.empty(), Optional.empty(), mount);
   }
@@ -119,7 +129,9 @@ public record MountService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var gateway = GatewayDirectory.at(directory);
     var found =
-        gateway.isPresent() && !gateway.get().hasCredentials() ? lookUp(directory, address) : Optional.of(find(StorageAddress.systemOf(directory), address));
+        gateway.isPresent() && !gateway.get().hasCredentials()
+            ? lookUp(directory, address)
+            : Optional.of(find(StorageAddress.systemOf(directory), address));
     var export = found.map(one -> one.volume().uuid()).orElse(address.path());
     var state =
         gateway.isPresent()
@@ -158,11 +170,16 @@ public record MountService(LocalServiceContext context) {
 
   private static VolumeMounter.MountRequest request(
       NamedVolume found, GatewayDirectory.ExportState state, MountOptions options) {
-    return request(found.volume().storedName(), found.snapshot(), found.volume().uuid(), state, options);
+    return request(
+        found.volume().storedName(), found.snapshot(), found.volume().uuid(), state, options);
   }
 
   private static VolumeMounter.MountRequest request(
-      String name, @Nullable String snapshot, String attachment, GatewayDirectory.ExportState state, MountOptions options) {
+      String name,
+      @Nullable String snapshot,
+      String attachment,
+      GatewayDirectory.ExportState state,
+      MountOptions options) {
     return new VolumeMounter.MountRequest(
         name,
         snapshot,
@@ -185,7 +202,9 @@ public record MountService(LocalServiceContext context) {
             .orElseThrow(() ->
                 new StorageException.Failed(
                     "no server is running for %s".formatted(directory),
-                    RemedyAction.SERVE_POOL.of(directory).withInstruction("start one with '{command}'")));
+                    RemedyAction.SERVE_POOL
+                        .of(directory)
+                        .withInstruction("start one with '{command}'")));
     if (server.nbdSocket() == null) {
       throw new StorageException.Unsupported(
           "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
@@ -203,12 +222,14 @@ public record MountService(LocalServiceContext context) {
         (_, names) -> {
           var volume = names.volumeOrSnapshot(address.path());
           return new NamedVolume(
-              volume, names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
+              volume,
+              names.ownerName(volume).map(owner -> owner + "@" + volume.name()).orElse(null));
         });
   }
 
-/// The kernel trusts file system metadata, which the pool's owner controls.
-  private void confirmForeign(Path directory, VolumeMounter.MountRequest request, String export, String owner)
+  /// The kernel trusts file system metadata, which the pool's owner controls.
+  private void confirmForeign(
+      Path directory, VolumeMounter.MountRequest request, String export, String owner)
       throws IOException {
     var warning =
         ("the pool in %s belongs to user %s, who could feed malicious data to the kernel"
@@ -243,5 +264,5 @@ public record MountService(LocalServiceContext context) {
               .formatted(path, dir));
     }
     return Optional.of(find(StorageAddress.systemOf(dir), address));
-}
+  }
 }

@@ -25,7 +25,8 @@ record MountTable(List<Entry> entries) {
       String directory, String device, String type, boolean readOnly, boolean superblockReadOnly) {}
 
   static MountTable read() throws IOException {
-    return parse(new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8));
+    return parse(
+        new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8));
   }
 
   /// Lines of `id parent major:minor root directory options… - type source options`.
@@ -45,7 +46,7 @@ record MountTable(List<Entry> entries) {
       }
     }
 
-return new MountTable(entries);
+    return new MountTable(entries);
   }
 
   /// The topmost mount at a directory.

@@ -1,19 +1,19 @@
 package io.lumeo.service.mount;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Json;
 import java.io.BufferedReader;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
-import io.lumeo.common.json.Json;
-import java.util.Map;
-import java.nio.file.Path;
-import java.nio.channels.SocketChannel;
-import io.lumeo.block.StorageException;
 import java.net.UnixDomainSocketAddress;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.Map;
 
 /// A client of the QEMU Machine Protocol (QMP). Not thread-safe.
 final class QemuMonitor implements Closeable {

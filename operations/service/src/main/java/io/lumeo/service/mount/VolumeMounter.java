@@ -1,26 +1,17 @@
 package io.lumeo.service.mount;
 
-import static java.util.Objects.requireNonNull;
-
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.storage.FileSystemInfo;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /// Mounts and unmounts volumes for `lumeo volume mount`, and records the mounts in a directory.
@@ -37,7 +28,7 @@ final class VolumeMounter {
     this.records = MountRecordStore.of(directory);
   }
 
-/// A request to mount a volume.
+  /// A request to mount a volume.
   ///
   /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
   ///   credentials to resolve it
@@ -49,7 +40,9 @@ final class VolumeMounter {
   record MountRequest(
       String name,
       @Nullable String snapshot,
-      String attachment, Path mountPoint, @Nullable FileSystemType fileSystem,
+      String attachment,
+      Path mountPoint,
+      @Nullable FileSystemType fileSystem,
       boolean readOnly,
       boolean written,
       boolean suid,
@@ -71,7 +64,11 @@ final class VolumeMounter {
     var mount =
         records.write(
             new MountRecord(
-                request.name(), request.snapshot(), mountPoint.toString(), request.readOnly(), request.attachment()));
+                request.name(),
+                request.snapshot(),
+                mountPoint.toString(),
+                request.readOnly(),
+                request.attachment()));
     try {
       var device = DEVICES.attach(mount.attachment(), source);
       var type = fileSystem(request, device);
@@ -86,7 +83,7 @@ final class VolumeMounter {
   /// Checks that the mount point is valid, and that the volume is not mounted.
   void check(MountRequest request) throws IOException {
 
-if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
+    if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
         && !Files.isDirectory(request.mountPoint())) {
       throw new StorageException.InvalidArgument(
           "%s is not a directory; choose another mount point".formatted(request.mountPoint()));
@@ -98,18 +95,16 @@ if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
           unmountRemedy(request.displayName(), directory)
               .withInstruction("unmount it first with '{command}'"));
     }
-    }
+  }
 
- static void requireRoot() throws StorageException {
+  static void requireRoot() throws StorageException {
     if (!TrustedDirectory.callerIsRoot()) {
       throw new StorageException.Denied(
           "mounting and unmounting require root; run the command again with sudo");
     }
   }
 
-  
-
-/// The volume's mount point, if Lumeo has mounted it.
+  /// The volume's mount point, if Lumeo has mounted it.
   Optional<String> mountPoint(String name) throws IOException {
     var found = records.read(name);
     return found.isPresent() && isMounted(found.get())
@@ -140,7 +135,7 @@ if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
     if (signature.isPresent()) {
       var found = signature.get();
 
-if (found.equals(FileSystemInfo.ENCRYPTED)) {
+      if (found.equals(FileSystemInfo.ENCRYPTED)) {
         throw new StorageException.InvalidArgument(
             ("'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and"
                     + " mount the unlocked device")
@@ -183,7 +178,8 @@ if (found.equals(FileSystemInfo.ENCRYPTED)) {
     var options =
         new ArrayList<>(
             List.of(request.suid() ? "suid" : "nosuid", request.dev() ? "dev" : "nodev"));
-    if (request.readOnly()) { options.add("ro");
+    if (request.readOnly()) {
+      options.add("ro");
       // A snapshot of a mounted file system has a journal to replay, which takes writing.
       switch (type) {
         case "ext3", "ext4" -> options.add("noload");
@@ -199,7 +195,8 @@ if (found.equals(FileSystemInfo.ENCRYPTED)) {
   /// @param force whether to discard cached writes if the server is not running
   MountRecord umount(MountRecord mount, boolean force) throws IOException {
     requireRoot();
-    if (isMounted(mount) && DEVICES.problem(mount.attachment()).orElse(null) instanceof String problem) {
+    if (isMounted(mount)
+        && DEVICES.problem(mount.attachment()).orElse(null) instanceof String problem) {
       if (!force) {
         throw new StorageException.Busy(
             "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
@@ -212,7 +209,7 @@ if (found.equals(FileSystemInfo.ENCRYPTED)) {
     return mount;
   }
 
-/// Returns the mount record with this key. `name` is for the error message.
+  /// Returns the mount record with this key. `name` is for the error message.
   MountRecord find(String key, String name) throws IOException {
     return records
         .read(key)
@@ -236,7 +233,7 @@ if (found.equals(FileSystemInfo.ENCRYPTED)) {
     return device.isPresent() && MountTable.read().at(mount.mountPoint(), device.get()).isPresent();
   }
 
-/// Unmounts the volume, from any working directory.
+  /// Unmounts the volume, from any working directory.
   static Remedy unmountRemedy(String volume, Path directory) {
     return RemedyAction.UNMOUNT_VOLUME.of(volume, directory.toAbsolutePath().normalize());
   }

@@ -1,20 +1,19 @@
 package io.lumeo.service.mount;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.util.HashMap;
-import java.io.IOException;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.NoSuchFileException;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.lumeo.common.RetryWindow;
-import io.lumeo.block.StorageException;
-
+import java.util.function.Consumer;
 
 /// The `qemu-storage-daemon` of one attachment. It presents a volume to the kernel, caches nothing,
 /// and reconnects and resends requests when the volume's server restarts. It outlives the process
@@ -124,11 +123,16 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
 
   private static Map<String, Object> volumeNode(VolumeSource source, String client) {
     return Map.of(
-        "driver", "raw",
-        "node-name", VOLUME_NODE,
-        "file", client,
-        "read-only", source.readOnly(),
-        "discard", "unmap");
+        "driver",
+        "raw",
+        "node-name",
+        VOLUME_NODE,
+        "file",
+        client,
+        "read-only",
+        source.readOnly(),
+        "discard",
+        "unmap");
   }
 
   /// Returns false if the daemon is still running after the timeout.
@@ -160,7 +164,7 @@ record VolumeProxy(Path directory, ExternalToolRunner tools) {
     return process.info().commandLine().orElse("").contains(pidFile().toString());
   }
 
-private Path pidFile() {
+  private Path pidFile() {
     return directory.resolve("pid");
   }
 

@@ -1,19 +1,19 @@
 package io.lumeo.service.mount;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExportPrefix;
+import io.lumeo.storage.naming.RbdAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.Optional;
-import java.nio.file.Path;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import io.lumeo.storage.naming.RbdAddress;
-import io.lumeo.block.StorageException;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 
 /// The origin of an attached device's data.
 ///
@@ -32,7 +32,9 @@ record VolumeSource(String address, boolean readOnly) {
   /// reach another volume that has taken its name.
   static VolumeSource of(String address, String uuid, boolean readOnly) {
     var byUuid =
-        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + NbdExportPrefix.RECONNECT + Matcher.quoteReplacement(uuid));
+        address.replaceFirst(
+            "^(nbd[^:]*://[^/]*/)[^?]*",
+            "$1" + NbdExportPrefix.RECONNECT + Matcher.quoteReplacement(uuid));
     return new VolumeSource(byUuid, readOnly);
   }
 
@@ -72,10 +74,14 @@ record VolumeSource(String address, boolean readOnly) {
 
   private static Map<String, Object> nbdOptions(Map<String, String> server, String export) {
     return Map.of(
-        "driver", "nbd",
-        "server", server,
-        "export", URLDecoder.decode(export, UTF_8),
-        "reconnect-delay", VolumeProxy.RECONNECT_SECONDS);
+        "driver",
+        "nbd",
+        "server",
+        server,
+        "export",
+        URLDecoder.decode(export, UTF_8),
+        "reconnect-delay",
+        VolumeProxy.RECONNECT_SECONDS);
   }
 
   private static Map<String, Object> rbdOptions(RbdAddress rbd) {
@@ -83,7 +89,7 @@ record VolumeSource(String address, boolean readOnly) {
     var options = new HashMap<String, Object>();
     options.putAll(Map.of("driver", "rbd", "pool", path.getFirst(), "image", path.getLast()));
     options.put("cache", Map.of("direct", true)); // or else killing the proxy would lose writes
-options.compute("namespace", (_, _) -> path.size() == 3 ? path.get(1) : null);
+    options.compute("namespace", (_, _) -> path.size() == 3 ? path.get(1) : null);
     options.compute("snapshot", (_, _) -> rbd.snapshot());
     options.compute("conf", (_, _) -> rbd.options().get("conf"));
     options.compute("user", (_, _) -> rbd.options().get("id"));

@@ -1,25 +1,24 @@
 package io.lumeo.service.volume;
 
-import java.util.Collection;
-import java.util.function.Function;
-import java.io.IOException;
-import io.lumeo.storage.Inventory;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.lumeo.storage.Pool;
-import io.lumeo.service.pool.PoolService;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
+import io.lumeo.service.pool.PoolService;
 import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.service.snapshot.SnapshotSpec;
-import java.util.SortedMap;
-import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
-import java.util.stream.Stream;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
-
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Provisions volumes and snapshots on the default system for plug-ins. Their callers repeat
 /// requests after a timeout or crash, so changes are idempotent and return the resulting object.
@@ -90,17 +89,28 @@ public record ProvisioningService(ServiceContext context) {
     if (source == null) {
       var tags = Stream.concat(wanted.tags().stream(), Stream.of(BLANK)).toList();
       volumes.create(
-          new VolumeSpec(address(pool), wanted.name(), wanted.sizeBytes(), tags, null, null, null, wanted.options()));
+          new VolumeSpec(
+              address(pool),
+              wanted.name(),
+              wanted.sizeBytes(),
+              tags,
+              null,
+              null,
+              null,
+              wanted.options()));
     } else {
       volumes.createClone(
-          new CloneSpec(address(source.uuid()), wanted.name(), true, wanted.tags(), null, wanted.options()));
+          new CloneSpec(
+              address(source.uuid()), wanted.name(), true, wanted.tags(), null, wanted.options()));
     }
     var created =
         list().stream()
-            .filter(it -> !it.isSnapshot() && it.pool().equals(pool) && it.name().equals(wanted.name()))
+            .filter(
+                it -> !it.isSnapshot() && it.pool().equals(pool) && it.name().equals(wanted.name()))
             .findFirst()
-            .orElseThrow(() -> new StorageSystemException.NotFound(
-                "volume '%s' was deleted while it was being created".formatted(wanted.name())));
+            .orElseThrow(() ->
+                new StorageSystemException.NotFound(
+                    "volume '%s' was deleted while it was being created".formatted(wanted.name())));
     try {
       return grow(created, wanted.sizeBytes());
     } catch (StorageSystemException e) {
@@ -117,7 +127,8 @@ public record ProvisioningService(ServiceContext context) {
     if (volume.sizeBytes() >= sizeBytes) {
       return volume;
     }
-    var resize = new ResizeSpec(new SizeChange(0, sizeBytes), ResizeSpec.Direction.GROW, false, false);
+    var resize =
+        new ResizeSpec(new SizeChange(0, sizeBytes), ResizeSpec.Direction.GROW, false, false);
     new VolumeService(context).resize(lookup(volume), resize);
     return resolve(volume.uuid());
   }
@@ -133,7 +144,8 @@ public record ProvisioningService(ServiceContext context) {
     var valid = names().inventory().snapshotNames(volumes.getFirst().pool()).sanitize(name);
     var specs =
         volumes.stream()
-            .map(volume -> new SnapshotSpec(volume.uuid(), valid, null, false, true, tags.apply(volume)))
+            .map(volume ->
+                new SnapshotSpec(volume.uuid(), valid, null, false, true, tags.apply(volume)))
             .toList();
     new SnapshotService(context).create("", specs);
   }
@@ -145,7 +157,8 @@ public record ProvisioningService(ServiceContext context) {
   public void retag(Volume volume, List<String> add, List<String> remove)
       throws StorageSystemException, IOException {
     var missing = add.stream().filter(tag -> !volume.tags().contains(tag)).toList();
-    var present = remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
+    var present =
+        remove.stream().filter(tag -> volume.tags().contains(tag) && !add.contains(tag)).toList();
     if (!missing.isEmpty() || !present.isEmpty()) {
       new VolumeService(context).set(lookup(volume), new TagEdit(null, missing, present), null);
     }
@@ -163,7 +176,8 @@ public record ProvisioningService(ServiceContext context) {
   private VolumeNameResolver names() throws StorageSystemException, IOException {
     var names = context.read("", (_, resolver) -> resolver);
     if (names.inventory().isStale()) {
-      throw new StorageSystemException.Unreachable(names.systemName() + ": " + Inventory.STALE_WARNING);
+      throw new StorageSystemException.Unreachable(
+          names.systemName() + ": " + Inventory.STALE_WARNING);
     }
     return names;
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -35,7 +34,7 @@ class MountRecordStoreTest {
     return records.write(new MountRecord(volume, snapshot, "/mnt", false, "uuid"));
   }
 
-private static void permit(Path path, String permissions) throws IOException {
+  private static void permit(Path path, String permissions) throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
   }
 
@@ -50,7 +49,6 @@ private static void permit(Path path, String permissions) throws IOException {
     assertThat(records.read("v")).isEmpty();
     var mount = write("v");
     assertThat(records.read("v")).hasValue(mount);
-    
 
     write("w");
     records.remove("v");
@@ -139,9 +137,7 @@ private static void permit(Path path, String permissions) throws IOException {
   }
 
   @Test
-  
-
-void snapshotsAreKnownByNameInsteadOfAlias() throws Exception {
+  void snapshotsAreKnownByNameInsteadOfAlias() throws Exception {
     assertThat(records.resolve("monday")).isEqualTo("monday");
     var aliased = write("monday+5f3a9c0e", "b@monday");
     assertThat(aliased.displayName()).isEqualTo("b@monday");

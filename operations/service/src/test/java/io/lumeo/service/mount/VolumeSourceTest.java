@@ -1,20 +1,22 @@
 package io.lumeo.service.mount;
 
-import java.io.IOException;
-import java.util.Map;
-import java.nio.file.Path;
-import io.lumeo.block.StorageException;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 
 class VolumeSourceTest {
   @Test
   void nbdExportIsOpenedByUuid() throws IOException {
     var unix = VolumeSource.of("nbd+unix:///db?socket=/a b/nbd.sock", "1234", false);
     assertThat(unix.socket()).hasValue(Path.of("/a b/nbd.sock"));
-    assertThat(unix.blockdev("n")).containsEntry("export", "reconnect/1234").containsEntry("reconnect-delay", 600);
+    assertThat(unix.blockdev("n"))
+        .containsEntry("export", "reconnect/1234")
+        .containsEntry("reconnect-delay", 600);
 
     var tcp = VolumeSource.of("nbd://[::1]:10809/db", "1234", true);
     assertThat(tcp.blockdev("n"))
@@ -25,14 +27,16 @@ class VolumeSourceTest {
 
   @Test
   void exportNameSurvivesEncoding() throws IOException {
-    assertThat(VolumeSource.nbd("/s", "db@a+b", false).blockdev("n")).containsEntry("export", "db@a+b");
+    assertThat(VolumeSource.nbd("/s", "db@a+b", false).blockdev("n"))
+        .containsEntry("export", "db@a+b");
   }
 
   @Test
   void cephKeyringIsPassedInTheEnvironment() throws IOException {
     var source = VolumeSource.of("rbd:pool/space/image:id=vm:keyring=/k", "1234", false);
     assertThat(source.blockdev("n"))
-        .containsAllEntriesOf(Map.of("pool", "pool", "namespace", "space", "image", "image", "user", "vm"))
+        .containsAllEntriesOf(
+            Map.of("pool", "pool", "namespace", "space", "image", "image", "user", "vm"))
         .doesNotContainKeys("snapshot", "conf");
     assertThat(source.environment()).containsExactly("CEPH_KEYRING=/k");
   }

@@ -1,16 +1,17 @@
 package io.lumeo.compatibility.cluster;
 
+import static io.lumeo.compatibility.containers.CsiClient.assertFails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status.Code;
 import io.lumeo.compatibility.containers.CsiClient;
+import io.lumeo.compatibility.containers.PluginProcess;
 import io.lumeo.testing.ExternalTool;
 import java.io.IOException;
 import java.nio.file.Path;
-import io.lumeo.compatibility.containers.PluginProcess;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.lumeo.compatibility.containers.CsiClient.assertFails;
-import io.grpc.Status.Code;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The CSI driver in shared mode. The lost node is a QEMU client, because one machine attaches a
 /// volume only once. Needs root.
@@ -25,8 +26,16 @@ class CsiOnClusterIT {
     try (var cluster = ProcessCluster.start(directory, 1, 3, 2);
         var _ =
             new PluginProcess(
-                "csi", "--dir", directory, "--shared", "--endpoint", "unix://" + socket, "--node-id", "gateway-2",
-                "--gateway", cluster.nbdSocket("gateway-2").getParent());
+                "csi",
+                "--dir",
+                directory,
+                "--shared",
+                "--endpoint",
+                "unix://" + socket,
+                "--node-id",
+                "gateway-2",
+                "--gateway",
+                cluster.nbdSocket("gateway-2").getParent());
         var csi = new CsiClient(socket, scratch)) {
       var volume = csi.create(CsiClient.request("db", 16).putParameters("replicas", "3"));
       var lost = "nbd+unix:///db?socket=" + cluster.nbdSocket("gateway-1");
@@ -51,17 +60,33 @@ class CsiOnClusterIT {
         }
         csi.expand(volume, 32);
         qemuIo
-            .run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", "-c", "read -P 0x43 4k 4k", "-c", "write 31M 4k", device).expectSuccess();
+            .run(
+                "-f",
+                "raw",
+                "-n",
+                "-c",
+                "read -P 0x41 0 4k",
+                "-c",
+                "read -P 0x43 4k 4k",
+                "-c",
+                "write 31M 4k",
+                device)
+            .expectSuccess();
 
         // The volume leaves and returns, while this node has not noticed.
         csi.detach(volume, "gateway-2");
         csi.attach(volume, "gateway-2");
         assertFails(Code.FAILED_PRECONDITION, () -> csi.stage(volume, CsiClient.BLOCK));
-        var stale = "nbd+unix:///%s%%23earlier?socket=%s".formatted(volume, cluster.nbdSocket("gateway-2"));
-        assertThat(ExternalTool.named("qemu-img").run("info", stale).stderr()).contains("attached elsewhere since");
-        assertThat(qemuIo.run("-f", "raw", "-n", "-c", "write -P 0x44 0 4k", device).exit()).isNotZero();
+        var stale =
+            "nbd+unix:///%s%%23earlier?socket=%s".formatted(volume, cluster.nbdSocket("gateway-2"));
+        assertThat(ExternalTool.named("qemu-img").run("info", stale).stderr())
+            .contains("attached elsewhere since");
+        assertThat(qemuIo.run("-f", "raw", "-n", "-c", "write -P 0x44 0 4k", device).exit())
+            .isNotZero();
         csi.release(volume);
-        qemuIo.run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", csi.publish(volume, CsiClient.BLOCK)).expectSuccess();
+        qemuIo
+            .run("-f", "raw", "-n", "-c", "read -P 0x41 0 4k", csi.publish(volume, CsiClient.BLOCK))
+            .expectSuccess();
       } finally {
         csi.release(volume);
       }

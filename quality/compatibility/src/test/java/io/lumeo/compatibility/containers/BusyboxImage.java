@@ -3,7 +3,6 @@ package io.lumeo.compatibility.containers;
 import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
 
-
 /// Builds a container image of three layers without a registry, in the format of `docker save`. The
 /// second layer adds `/greeting` and `/doomed`, and the third deletes `/doomed`.
 final class BusyboxImage {

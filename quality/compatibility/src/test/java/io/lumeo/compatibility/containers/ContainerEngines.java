@@ -1,8 +1,7 @@
 package io.lumeo.compatibility.containers;
 
-import java.util.List;
 import java.nio.file.Path;
-
+import java.util.List;
 
 /// Isolates a container engine from the machine.
 final class ContainerEngines {
@@ -22,7 +21,16 @@ final class ContainerEngines {
   /// of its containers and mounts. It drops other tests' mounts, which it would keep busy.
   static List<String> isolated(Path scratch) {
     return List.of(
-        "unshare", "--net", "--pid", "--mount-proc", "--propagation=slave", "--kill-child",
-        "sh", "-ec", SCRIPT, "sh", scratch.toString());
+        "unshare",
+        "--net",
+        "--pid",
+        "--mount-proc",
+        "--propagation=slave",
+        "--kill-child",
+        "sh",
+        "-ec",
+        SCRIPT,
+        "sh",
+        scratch.toString());
   }
 }

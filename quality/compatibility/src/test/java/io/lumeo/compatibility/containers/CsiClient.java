@@ -1,12 +1,12 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.grpc.generated.Csi;
-import io.lumeo.grpc.GrpcTestClient;
-import java.nio.file.Path;
-import io.grpc.Status;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Status;
+import io.lumeo.grpc.GrpcTestClient;
+import io.lumeo.grpc.generated.Csi;
+import java.nio.file.Path;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /// The CSI calls that Kubernetes makes, with one staging directory per volume.
 public final class CsiClient implements AutoCloseable {
@@ -23,12 +23,15 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public static Csi.VolumeCapability fileSystem(String type) {
-    return capability().setMount(Csi.VolumeCapability.MountVolume.newBuilder().setFsType(type)).build();
+    return capability()
+        .setMount(Csi.VolumeCapability.MountVolume.newBuilder().setFsType(type))
+        .build();
   }
 
   private static Csi.VolumeCapability.Builder capability() {
     return Csi.VolumeCapability.newBuilder()
-        .setAccessMode(Csi.VolumeCapability.Access.newBuilder().setMode(Csi.AccessMode.SINGLE_NODE_WRITER));
+        .setAccessMode(
+            Csi.VolumeCapability.Access.newBuilder().setMode(Csi.AccessMode.SINGLE_NODE_WRITER));
   }
 
   public static Csi.Id id(String id) {
@@ -36,7 +39,10 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public static Csi.CreateVolumeRequest.Builder request(String name, long mib) {
-    return Csi.CreateVolumeRequest.newBuilder().setName(name).addVolumeCapabilities(BLOCK).setCapacityRange(range(mib));
+    return Csi.CreateVolumeRequest.newBuilder()
+        .setName(name)
+        .addVolumeCapabilities(BLOCK)
+        .setCapacityRange(range(mib));
   }
 
   private static Csi.CapacityRange range(long mib) {
@@ -48,13 +54,19 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public String create(Csi.CreateVolumeRequest.Builder request) {
-    return grpc.call("csi.v1.Controller/CreateVolume", request.build(), Csi.VolumeResponse.getDefaultInstance())
+    return grpc.call(
+            "csi.v1.Controller/CreateVolume",
+            request.build(),
+            Csi.VolumeResponse.getDefaultInstance())
         .getVolume()
         .getVolumeId();
   }
 
   public String restore(String name, long mib, String snapshot) {
-    return create(request(name, mib).setVolumeContentSource(Csi.VolumeContentSource.newBuilder().setSnapshot(id(snapshot))));
+    return create(
+        request(name, mib)
+            .setVolumeContentSource(
+                Csi.VolumeContentSource.newBuilder().setSnapshot(id(snapshot))));
   }
 
   public void delete(String volume) {
@@ -62,8 +74,10 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public String snapshot(String volume, String name) {
-    var request = Csi.CreateSnapshotRequest.newBuilder().setSourceVolumeId(volume).setName(name).build();
-    return grpc.call("csi.v1.Controller/CreateSnapshot", request, Csi.SnapshotResponse.getDefaultInstance())
+    var request =
+        Csi.CreateSnapshotRequest.newBuilder().setSourceVolumeId(volume).setName(name).build();
+    return grpc.call(
+            "csi.v1.Controller/CreateSnapshot", request, Csi.SnapshotResponse.getDefaultInstance())
         .getSnapshot()
         .getSnapshotId();
   }
@@ -71,7 +85,11 @@ public final class CsiClient implements AutoCloseable {
   public void attach(String volume, String node) {
     grpc.call(
         "csi.v1.Controller/ControllerPublishVolume",
-        Csi.ControllerPublishRequest.newBuilder().setVolumeId(volume).setNodeId(node).setVolumeCapability(BLOCK).build());
+        Csi.ControllerPublishRequest.newBuilder()
+            .setVolumeId(volume)
+            .setNodeId(node)
+            .setVolumeCapability(BLOCK)
+            .build());
   }
 
   public void detach(String volume, String node) {
@@ -104,7 +122,8 @@ public final class CsiClient implements AutoCloseable {
     return target(volume);
   }
 
-  public void publish(String volume, Csi.VolumeCapability capability, Path target, boolean readOnly) {
+  public void publish(
+      String volume, Csi.VolumeCapability capability, Path target, boolean readOnly) {
     grpc.call(
         "csi.v1.Node/NodePublishVolume",
         Csi.NodePublishRequest.newBuilder()
@@ -123,7 +142,10 @@ public final class CsiClient implements AutoCloseable {
   }
 
   public Csi.VolumeStats stats(String volume) {
-    return grpc.call("csi.v1.Node/NodeGetVolumeStats", path(volume, target(volume)), Csi.VolumeStats.getDefaultInstance());
+    return grpc.call(
+        "csi.v1.Node/NodeGetVolumeStats",
+        path(volume, target(volume)),
+        Csi.VolumeStats.getDefaultInstance());
   }
 
   public void expand(String volume, long mib) {

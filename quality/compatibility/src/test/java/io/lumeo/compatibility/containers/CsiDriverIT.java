@@ -1,39 +1,40 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.nbd.client.NbdClient;
-import java.net.UnixDomainSocketAddress;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import io.lumeo.grpc.generated.Csi;
-import com.google.protobuf.Empty;
-import io.lumeo.testing.ExternalTool;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.function.LongSupplier;
-import io.lumeo.compatibility.LumeoUpProcess;
-import java.nio.file.Path;
-import java.util.Random;
-import java.nio.file.StandardOpenOption;
-import io.grpc.Status;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static io.lumeo.compatibility.containers.CsiClient.BLOCK;
 import static io.lumeo.compatibility.containers.CsiClient.MIB;
 import static io.lumeo.compatibility.containers.CsiClient.assertFails;
 import static io.lumeo.compatibility.containers.CsiClient.id;
 import static io.lumeo.compatibility.containers.CsiClient.request;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Empty;
+import io.grpc.Status;
 import io.grpc.Status.Code;
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.grpc.generated.Csi;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The CSI driver on a pool, with a test for each fault that other drivers have had. Needs root.
 @Tag("plugins")
@@ -52,7 +53,9 @@ class CsiDriverIT {
     pool = scratch.resolve("pool");
     server = LumeoUpProcess.in(pool);
     var socket = scratch.resolve("csi.sock");
-    driver = new PluginProcess("csi", "--dir", pool, "--endpoint", "unix://" + socket, "--node-id", "n1");
+    driver =
+        new PluginProcess(
+            "csi", "--dir", pool, "--endpoint", "unix://" + socket, "--node-id", "n1");
     csi = new CsiClient(socket, scratch);
   }
 
@@ -74,8 +77,12 @@ class CsiDriverIT {
   }
 
   private static List<String> volumes() {
-    return csi.grpc
-        .call("csi.v1.Controller/ListVolumes", Empty.getDefaultInstance(), Csi.ListVolumesResponse.getDefaultInstance())
+    return csi
+        .grpc
+        .call(
+            "csi.v1.Controller/ListVolumes",
+            Empty.getDefaultInstance(),
+            Csi.ListVolumesResponse.getDefaultInstance())
         .getEntriesList()
         .stream()
         .map(entry -> entry.getVolume().getVolumeId())
@@ -83,7 +90,8 @@ class CsiDriverIT {
   }
 
   private static void write(Path file, long offset, byte[] bytes) throws IOException {
-    try (var channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+    try (var channel =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.wrap(bytes), offset);
       channel.force(true);
     }
@@ -101,10 +109,14 @@ class CsiDriverIT {
   void repeatedAndConcurrentCallsCreateOneVolume() {
     var outcomes =
         IntStream.range(0, 6)
-            .mapToObj(_ -> CompletableFuture.supplyAsync(() -> csi.create(request("any name/ü", 16)), Thread::startVirtualThread))
+            .mapToObj(_ ->
+                CompletableFuture.supplyAsync(
+                    () -> csi.create(request("any name/ü", 16)), Thread::startVirtualThread))
             .toList()
             .stream()
-            .map(call -> call.exceptionally(failure -> Status.fromThrowable(failure).getCode().name()).join())
+            .map(call ->
+                call.exceptionally(failure -> Status.fromThrowable(failure).getCode().name())
+                    .join())
             .toList();
     driver.restart();
     var volume = csi.create(request("any name/ü", 16));
@@ -112,7 +124,9 @@ class CsiDriverIT {
     assertThat(outcomes).contains(volume).isSubsetOf(volume, "ABORTED");
     assertThat(volumes()).containsExactly(volume);
     assertFails(Code.ALREADY_EXISTS, () -> csi.create(request("any name/ü", 32)));
-    assertFails(Code.ALREADY_EXISTS, () -> csi.create(request("any name/ü", 16).putParameters("tags", "x")));
+    assertFails(
+        Code.ALREADY_EXISTS,
+        () -> csi.create(request("any name/ü", 16).putParameters("tags", "x")));
     csi.delete(volume);
     csi.delete(volume);
   }
@@ -120,28 +134,53 @@ class CsiDriverIT {
   @Test
   void badRequestsGetTheirCodeAndCreateNothing() {
     var elsewhere = Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "n2");
-    var shared = BLOCK.toBuilder().setAccessMode(Csi.VolumeCapability.Access.newBuilder().setMode(Csi.AccessMode.MULTI_NODE_MULTI_WRITER));
+    var shared =
+        BLOCK.toBuilder()
+            .setAccessMode(
+                Csi.VolumeCapability.Access.newBuilder()
+                    .setMode(Csi.AccessMode.MULTI_NODE_MULTI_WRITER));
 
-    assertFails(Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).putParameters("pool", "none")));
-    assertFails(Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).putParameters("tpyo", "1")));
-    assertFails(Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).addVolumeCapabilities(shared)));
-    assertFails(Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).addVolumeCapabilities(CsiClient.fileSystem("ntfs"))));
+    assertFails(
+        Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).putParameters("pool", "none")));
+    assertFails(
+        Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).putParameters("tpyo", "1")));
+    assertFails(
+        Code.INVALID_ARGUMENT, () -> csi.create(request("v", 16).addVolumeCapabilities(shared)));
+    assertFails(
+        Code.INVALID_ARGUMENT,
+        () -> csi.create(request("v", 16).addVolumeCapabilities(CsiClient.fileSystem("ntfs"))));
     assertFails(Code.NOT_FOUND, () -> csi.restore("v", 16, "missing"));
-    var here = Csi.TopologyRequirement.newBuilder().addRequisite(Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "n1"));
+    var here =
+        Csi.TopologyRequirement.newBuilder()
+            .addRequisite(Csi.Topology.newBuilder().putSegments("csi.lumeo.io/node", "n1"));
     var foreign = Csi.VolumeContentSource.newBuilder().setSnapshot(id("on-another-node"));
-    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.create(request("v", 16).setAccessibilityRequirements(here).setVolumeContentSource(foreign)));
     assertFails(
         Code.RESOURCE_EXHAUSTED,
-        () -> csi.create(request("v", 16).setAccessibilityRequirements(Csi.TopologyRequirement.newBuilder().addRequisite(elsewhere))));
+        () ->
+            csi.create(
+                request("v", 16)
+                    .setAccessibilityRequirements(here)
+                    .setVolumeContentSource(foreign)));
+    assertFails(
+        Code.RESOURCE_EXHAUSTED,
+        () ->
+            csi.create(
+                request("v", 16)
+                    .setAccessibilityRequirements(
+                        Csi.TopologyRequirement.newBuilder().addRequisite(elsewhere))));
     assertThat(volumes()).isEmpty();
   }
 
   @Test
   void capacityIsLimitedByTheOvercommitRatio() {
     LongSupplier capacity =
-        () -> csi.grpc
-            .call("csi.v1.Controller/GetCapacity", Empty.getDefaultInstance(), Csi.GetCapacityResponse.getDefaultInstance())
-            .getAvailableCapacity();
+        () ->
+            csi.grpc
+                .call(
+                    "csi.v1.Controller/GetCapacity",
+                    Empty.getDefaultInstance(),
+                    Csi.GetCapacityResponse.getDefaultInstance())
+                .getAvailableCapacity();
     long before = capacity.getAsLong();
     var most = csi.create(request("most", before / MIB - 8));
     csi.publish(most, BLOCK);
@@ -173,10 +212,19 @@ class CsiDriverIT {
     var image = scratch.resolve("swap.img");
     write(image, MIB - 1, new byte[1]);
     ExternalTool.named("mkswap").run(image).expectSuccess();
-    ExternalTool.named("nbdcopy").run(image, "nbd+unix:///swap?socket=" + pool.resolve("nbd.sock")).expectSuccess();
+    ExternalTool.named("nbdcopy")
+        .run(image, "nbd+unix:///swap?socket=" + pool.resolve("nbd.sock"))
+        .expectSuccess();
 
     var filled = csi.create(request("filled", 64));
-    ExternalTool.named("qemu-io").run("-f", "raw", "-c", "write 8M 4k", "nbd+unix:///filled?socket=" + pool.resolve("nbd.sock")).expectSuccess();
+    ExternalTool.named("qemu-io")
+        .run(
+            "-f",
+            "raw",
+            "-c",
+            "write 8M 4k",
+            "nbd+unix:///filled?socket=" + pool.resolve("nbd.sock"))
+        .expectSuccess();
 
     for (var volume : List.of(raw, clone, swap, filled)) {
       assertFails(Code.FAILED_PRECONDITION, () -> csi.stage(volume, EXT4));
@@ -192,11 +240,18 @@ class CsiDriverIT {
     var target = csi.publish(volume, EXT4);
     csi.publish(volume, EXT4);
     write(target.resolve("note"), "on the volume");
-    var single = EXT4.toBuilder().setAccessMode(Csi.VolumeCapability.Access.newBuilder().setMode(Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER)).build();
+    var single =
+        EXT4.toBuilder()
+            .setAccessMode(
+                Csi.VolumeCapability.Access.newBuilder()
+                    .setMode(Csi.AccessMode.SINGLE_NODE_SINGLE_WRITER))
+            .build();
 
     assertThat(csi.staging(volume).resolve("note")).exists();
     assertFails(Code.ALREADY_EXISTS, () -> csi.publish(volume, EXT4, target, true));
-    assertFails(Code.FAILED_PRECONDITION, () -> csi.publish(volume, single, scratch.resolve("second"), false));
+    assertFails(
+        Code.FAILED_PRECONDITION,
+        () -> csi.publish(volume, single, scratch.resolve("second"), false));
     csi.release(volume);
     csi.release(volume);
     assertThat(target).doesNotExist();
@@ -233,11 +288,13 @@ class CsiDriverIT {
     }
     var device = csi.publish(volume, BLOCK);
 
-    assertThat(server.run("volume", "mount", "v", scratch.resolve("mnt")).stderr()).contains("is attached as");
+    assertThat(server.run("volume", "mount", "v", scratch.resolve("mnt")).stderr())
+        .contains("is attached as");
     write(device, "still attached");
   }
 
-  @Test void mountedVolumesGrow() throws IOException {
+  @Test
+  void mountedVolumesGrow() throws IOException {
     var volume = csi.create(request("fs", 400));
     csi.publish(volume, XFS);
     var raw = csi.create(request("raw", 16));
@@ -269,17 +326,22 @@ class CsiDriverIT {
       holder.await(() -> qemuIo.run("-U", "-r", "-c", "read -P 7 1M 4k", device).exit() == 0);
       server.kill();
     }
-    var writer = ExternalTool.named("dd").start("if=/dev/urandom", "of=" + target.resolve("third"), "count=8", "conv=fsync");
-    assertThat(csi.stats(volume).getVolumeCondition().getMessage()).startsWith("no server is listening");
+    var writer =
+        ExternalTool.named("dd")
+            .start("if=/dev/urandom", "of=" + target.resolve("third"), "count=8", "conv=fsync");
+    assertThat(csi.stats(volume).getVolumeCondition().getMessage())
+        .startsWith("no server is listening");
     server = server.restart();
 
     try (writer) {
-      assertThat(writer.awaitEnd()).as(writer::output).isZero(); }
+      assertThat(writer.awaitEnd()).as(writer::output).isZero();
+    }
     csi.release(unflushed);
     qemuIo.run("-c", "read -P 7 1M 4k", csi.publish(unflushed, BLOCK)).expectSuccess();
     assertThat(csi.stats(volume).getVolumeCondition().getAbnormal()).isFalse();
     csi.release(volume);
-    assertThat(csi.publish(volume, EXT4).toFile().list()).containsExactlyInAnyOrder("first", "second", "third");
+    assertThat(csi.publish(volume, EXT4).toFile().list())
+        .containsExactlyInAnyOrder("first", "second", "third");
   }
 
   @Test
@@ -310,7 +372,11 @@ class CsiDriverIT {
   }
 
   private static long allocatedBytes(String snapshot) {
-    return csi.grpc.stream("csi.v1.SnapshotMetadata/GetMetadataAllocated", id(snapshot), Csi.MetadataResponse.getDefaultInstance()).stream()
+    return csi.grpc.stream(
+            "csi.v1.SnapshotMetadata/GetMetadataAllocated",
+            id(snapshot),
+            Csi.MetadataResponse.getDefaultInstance())
+        .stream()
         .flatMap(response -> response.getBlockMetadataList().stream())
         .mapToLong(Csi.MetadataResponse.Block::getSizeBytes)
         .sum();
@@ -337,24 +403,34 @@ class CsiDriverIT {
         .allMatch(response -> response.getVolumeCapacityBytes() == 64 * MIB)
         .extracting(response -> response.getBlockMetadata(0).getByteOffset())
         .containsExactly(16 * MIB, 32 * MIB);
-    assertFails(Code.OUT_OF_RANGE, () -> csi.grpc.call(method, delta.setStartingOffset(65 * MIB).build()));
+    assertFails(
+        Code.OUT_OF_RANGE, () -> csi.grpc.call(method, delta.setStartingOffset(65 * MIB).build()));
   }
 
   @Test
   void groupSnapshotIsCreatedAndDeletedAsAWhole() {
     var sources = List.of(csi.create(request("data", 16)), csi.create(request("log", 16)));
-    var create = Csi.CreateGroupSnapshotRequest.newBuilder().setName("group").addAllSourceVolumeIds(sources);
+    var create =
+        Csi.CreateGroupSnapshotRequest.newBuilder().setName("group").addAllSourceVolumeIds(sources);
     var method = "csi.v1.GroupController/%sVolumeGroupSnapshot";
     var prototype = Csi.GroupSnapshotResponse.getDefaultInstance();
-    var group = csi.grpc.call(method.formatted("Create"), create.build(), prototype).getGroupSnapshot();
+    var group =
+        csi.grpc.call(method.formatted("Create"), create.build(), prototype).getGroupSnapshot();
     var byId = id(group.getGroupSnapshotId());
 
-    assertThat(group.getSnapshotsList()).extracting(Csi.Snapshot::getSourceVolumeId).hasSameElementsAs(sources);
-    assertThat(csi.grpc.call(method.formatted("Create"), create.build(), prototype).getGroupSnapshot()).isEqualTo(group);
-    assertThat(csi.grpc.call(method.formatted("Get"), byId, prototype).getGroupSnapshot()).isEqualTo(group);
+    assertThat(group.getSnapshotsList())
+        .extracting(Csi.Snapshot::getSourceVolumeId)
+        .hasSameElementsAs(sources);
+    assertThat(
+            csi.grpc.call(method.formatted("Create"), create.build(), prototype).getGroupSnapshot())
+        .isEqualTo(group);
+    assertThat(csi.grpc.call(method.formatted("Get"), byId, prototype).getGroupSnapshot())
+        .isEqualTo(group);
     assertFails(
         Code.INVALID_ARGUMENT,
-        () -> csi.grpc.call("csi.v1.Controller/DeleteSnapshot", id(group.getSnapshots(0).getSnapshotId())));
+        () ->
+            csi.grpc.call(
+                "csi.v1.Controller/DeleteSnapshot", id(group.getSnapshots(0).getSnapshotId())));
     csi.grpc.call(method.formatted("Delete"), byId);
     csi.grpc.call(method.formatted("Delete"), byId);
     assertFails(Code.NOT_FOUND, () -> csi.grpc.call(method.formatted("Get"), byId));

@@ -1,23 +1,24 @@
 package io.lumeo.compatibility.containers;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.Arrays;
-import java.util.Base64;
-import org.junit.jupiter.api.BeforeEach;
-import java.nio.ByteBuffer;
-import io.lumeo.grpc.generated.Csi;
-import java.io.IOException;
-import io.lumeo.testing.rig.Launcher;
-import io.lumeo.compatibility.lvm.LvmGuest;
-import com.google.protobuf.MessageLite;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.MessageLite;
+import io.lumeo.compatibility.lvm.LvmGuest;
+import io.lumeo.grpc.generated.Csi;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Base64;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/// The CSI driver with logical volumes and kernel NBD devices, in a guest. `curl` is the gRPC client.
+/// The CSI driver with logical volumes and kernel NBD devices, in a guest. `curl` is the gRPC
+/// client.
 @Tag("plugins")
 @Tag("nightly")
 class CsiInGuestIT {
@@ -53,10 +54,19 @@ class CsiInGuestIT {
   void logicalVolumeIsItsOwnDevice() throws IOException {
     shell("lvcreate -q --thinpool thin -L 400M vg; driver --host local");
     var volume = publishAndGrow("/dev/mapper/vg-db");
-    var snapshot = Csi.CreateSnapshotRequest.newBuilder().setSourceVolumeId(volume).setName("snapshot-1").build();
-    var id = Csi.SnapshotResponse.parseFrom(call("Controller/CreateSnapshot", snapshot)).getSnapshot().getSnapshotId();
+    var snapshot =
+        Csi.CreateSnapshotRequest.newBuilder()
+            .setSourceVolumeId(volume)
+            .setName("snapshot-1")
+            .build();
+    var id =
+        Csi.SnapshotResponse.parseFrom(call("Controller/CreateSnapshot", snapshot))
+            .getSnapshot()
+            .getSnapshotId();
     var source = Csi.VolumeContentSource.newBuilder().setSnapshot(CsiClient.id(id));
-    call("Controller/CreateVolume", CsiClient.request("clone", 160).setVolumeContentSource(source).build());
+    call(
+        "Controller/CreateVolume",
+        CsiClient.request("clone", 160).setVolumeContentSource(source).build());
     release(volume);
 
     shell(
@@ -104,15 +114,20 @@ class CsiInGuestIT {
             .setTargetPath("/run/target")
             .setVolumeCapability(CsiClient.fileSystem(""))
             .build());
-    shell("grep '^%s /run/target ext4' /proc/mounts; echo written >/run/target/note; sync".formatted(device));
-    shell("(until test -e /run/stop; do date >/run/target/busy && sync; done; touch /run/stopped) >/dev/null 2>&1 &");
-    call( "Node/NodeExpandVolume",
+    shell(
+        "grep '^%s /run/target ext4' /proc/mounts; echo written >/run/target/note; sync"
+            .formatted(device));
+    shell(
+        "(until test -e /run/stop; do date >/run/target/busy && sync; done; touch /run/stopped) >/dev/null 2>&1 &");
+    call(
+        "Node/NodeExpandVolume",
         Csi.NodeExpandRequest.newBuilder()
             .setVolumeId(volume)
             .setVolumePath("/run/target")
             .setCapacityRange(CsiClient.request("", 128).getCapacityRange())
             .build());
-    shell("touch /run/stop; until test -e /run/stopped; do busybox usleep 100000; done; fallocate --length 80M /run/target/large");
+    shell(
+        "touch /run/stop; until test -e /run/stopped; do busybox usleep 100000; done; fallocate --length 80M /run/target/large");
     return volume;
   }
 
@@ -126,7 +141,8 @@ class CsiInGuestIT {
   /// A gRPC message has a prefix of five bytes: a compression flag and its length.
   private byte[] call(String method, MessageLite request) throws IOException {
     var body = request.toByteArray();
-    var framed = ByteBuffer.allocate(5 + body.length).put((byte) 0).putInt(body.length).put(body).array();
+    var framed =
+        ByteBuffer.allocate(5 + body.length).put((byte) 0).putInt(body.length).put(body).array();
     var result =
         guest.rig.shell(
             """

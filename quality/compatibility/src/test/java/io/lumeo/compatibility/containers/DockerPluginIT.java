@@ -1,20 +1,20 @@
 package io.lumeo.compatibility.containers;
 
-import org.junit.jupiter.api.AfterAll;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeAll;
-import io.lumeo.testing.ExternalTool;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import io.lumeo.compatibility.LumeoUpProcess;
-import java.nio.file.Path;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.ExternalTool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The volume plug-in with a real Docker engine. Needs root.
 @Tag("plugins")
@@ -33,16 +33,25 @@ class DockerPluginIT {
     pool = scratch.resolve("pool");
     // The engine has its own mount namespace, and must see the plug-in's mounts there.
     var mounts = Files.createDirectory(scratch.resolve("mounts"));
-    ExternalTool.named("mount").run("--types=tmpfs", "--make-shared", "tmpfs", mounts).expectSuccess();
+    ExternalTool.named("mount")
+        .run("--types=tmpfs", "--make-shared", "tmpfs", mounts)
+        .expectSuccess();
     server = LumeoUpProcess.in(pool);
-    plugin = new PluginProcess("docker-plugin", "--dir", pool, "--socket", SOCKET, "--mounts", mounts);
+    plugin =
+        new PluginProcess("docker-plugin", "--dir", pool, "--socket", SOCKET, "--mounts", mounts);
     var config = Files.writeString(scratch.resolve("daemon.json"), "{}");
     engine =
         ExternalTool.of(ContainerEngines.isolated(scratch))
             .start(
-                "dockerd", "--iptables=false", "--bridge=none", "--storage-driver=vfs", "--config-file=" + config,
-                "--data-root=" + scratch.resolve("docker"), "--exec-root=" + scratch.resolve("exec"),
-                "--pidfile=" + scratch.resolve("pid"), "--host=unix://" + scratch.resolve("docker.sock"))
+                "dockerd",
+                "--iptables=false",
+                "--bridge=none",
+                "--storage-driver=vfs",
+                "--config-file=" + config,
+                "--data-root=" + scratch.resolve("docker"),
+                "--exec-root=" + scratch.resolve("exec"),
+                "--pidfile=" + scratch.resolve("pid"),
+                "--host=unix://" + scratch.resolve("docker.sock"))
             .await(() -> docker("info").exit() == 0);
     docker("load", "--input", BusyboxImage.build(scratch.resolve("image"))).expectSuccess();
   }
@@ -57,7 +66,9 @@ class DockerPluginIT {
   }
 
   private static ExternalTool.Result docker(Object... arguments) {
-    return ExternalTool.named("docker").with("DOCKER_HOST", "unix://" + scratch.resolve("docker.sock")).run(arguments);
+    return ExternalTool.named("docker")
+        .with("DOCKER_HOST", "unix://" + scratch.resolve("docker.sock"))
+        .run(arguments);
   }
 
   private static ExternalTool.Result create(String name, String... options) {
@@ -67,7 +78,16 @@ class DockerPluginIT {
   }
 
   private static String shell(String volume, String script) {
-    return docker("run", "--rm", "--network=none", "-v", volume + ":/data", BusyboxImage.NAME, "sh", "-ec", script)
+    return docker(
+            "run",
+            "--rm",
+            "--network=none",
+            "-v",
+            volume + ":/data",
+            BusyboxImage.NAME,
+            "sh",
+            "-ec",
+            script)
         .expectSuccess()
         .stdout();
   }
@@ -81,8 +101,12 @@ class DockerPluginIT {
 
     create("test", "size=1G", "from=db@monday").expectSuccess();
 
-    assertThat(shell("test", "cat /data/day; dd if=/dev/zero of=/data/large bs=1M seek=900 count=1")).isEqualTo("monday\n");
-    assertThat(docker("volume", "ls", "--quiet").stdout().lines()).contains("db", "test").doesNotContain("vol0");
+    assertThat(
+            shell("test", "cat /data/day; dd if=/dev/zero of=/data/large bs=1M seek=900 count=1"))
+        .isEqualTo("monday\n");
+    assertThat(docker("volume", "ls", "--quiet").stdout().lines())
+        .contains("db", "test")
+        .doesNotContain("vol0");
     assertThat(PluginProcess.proxies(pool)).isEmpty();
     docker("volume", "rm", "db", "test").expectSuccess();
     assertThat(server.run("volume", "list").stdout()).doesNotContain("docker");
@@ -91,12 +115,14 @@ class DockerPluginIT {
   @Test
   void volumeStaysMountedThroughACopyAndARestart() {
     create("live", "size=64M").expectSuccess();
-    docker("run", "--detach", "--name=web", "--network=none", "-v", "live:/data", BusyboxImage.NAME).expectSuccess();
+    docker("run", "--detach", "--name=web", "--network=none", "-v", "live:/data", BusyboxImage.NAME)
+        .expectSuccess();
     docker("cp", scratch.resolve("daemon.json"), "web:/data/copied").expectSuccess();
     plugin.restart();
     shell("live", "echo other >/data/other");
 
-    assertThat(docker("exec", "web", "ls", "/data").expectSuccess().stdout()).isEqualTo("copied\nother\n");
+    assertThat(docker("exec", "web", "ls", "/data").expectSuccess().stdout())
+        .isEqualTo("copied\nother\n");
     assertThat(scratch.resolve("mounts/live.mount/copied")).exists();
     docker("rm", "--force", "web").expectSuccess();
     assertThat(PluginProcess.proxies(pool)).isEmpty();

@@ -1,11 +1,10 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.testing.ExternalTool;
-import java.util.List;
 import io.lumeo.compatibility.LumeoUpProcess;
+import io.lumeo.testing.ExternalTool;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
-
 
 /// A real `lumeo csi`, `docker-plugin` or `snapshotter` process that can be killed and restarted.
 public final class PluginProcess implements AutoCloseable {
@@ -36,8 +35,15 @@ public final class PluginProcess implements AutoCloseable {
   /// The attachments' daemons that are connected to a server in `directory`.
   public static List<ProcessHandle> proxies(Path directory) {
     return ProcessHandle.allProcesses()
-        .filter(process -> process.info().commandLine().orElse("").matches(
-            ".*qemu-storage-daemon.*lumeo-attachments.*" + Pattern.quote(directory.toString()) + ".*"))
+        .filter(process ->
+            process
+                .info()
+                .commandLine()
+                .orElse("")
+                .matches(
+                    ".*qemu-storage-daemon.*lumeo-attachments.*"
+                        + Pattern.quote(directory.toString())
+                        + ".*"))
         .toList();
   }
 

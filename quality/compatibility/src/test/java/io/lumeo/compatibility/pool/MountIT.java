@@ -107,12 +107,14 @@ class MountIT {
   void nothingIsMountedWithinThePoolsDirectory() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     var device = ExternalTool.named("findmnt").run("-no", "SOURCE", mountPoint).stdout().strip();
-    var shown = Path.of(ExternalTool.named("losetup").run("-nO", "BACK-FILE", device).stdout().strip()).getParent();
+    var shown =
+        Path.of(ExternalTool.named("losetup").run("-nO", "BACK-FILE", device).stdout().strip())
+            .getParent();
 
     assertThat(shown.toRealPath().startsWith(served.toRealPath())).isFalse();
     assertThat(shown.resolve("disk")).isRegularFile();
 
-lumeo.umount("v");
+    lumeo.umount("v");
     assertThat(shown).doesNotExist();
   }
 
@@ -229,7 +231,8 @@ lumeo.umount("v");
     try (var other = LumeoUpProcess.in(scratch.resolve("pool"))) {
       other.mount("vol0", mountPoint, "--fs", "ext4");
       other.kill();
-      assertThat(other.run("volume", "umount", "vol0").expectExit(7).stderr()).contains("start its server, or discard unwritten data with --force");
+      assertThat(other.run("volume", "umount", "vol0").expectExit(7).stderr())
+          .contains("start its server, or discard unwritten data with --force");
       other.umount("vol0", "--force");
     }
     assertThat(leftOnTheMachine()).isEmpty();

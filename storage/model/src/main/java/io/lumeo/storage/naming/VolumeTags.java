@@ -42,9 +42,9 @@ public final class VolumeTags {
   public static final String DIVERGED = "lumeo.diverged";
 
   /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
-public static final char ATTACHMENT_SEPARATOR = '#';
+  public static final char ATTACHMENT_SEPARATOR = '#';
 
-private static final String FINGERPRINT = "lumeo.fingerprint=";
+  private static final String FINGERPRINT = "lumeo.fingerprint=";
   private static final String SECTOR_SIZE = "lumeo.sector-size=";
   private static final String INCOMPLETE_COPY = "lumeo.arriving=";
   private static final String NO_BASE = "nothing";
@@ -64,7 +64,7 @@ private static final String FINGERPRINT = "lumeo.fingerprint=";
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
   private static final String ATTACHMENT = "lumeo.attachment=";
-private static final String ATTACHED_TO = "lumeo.attached-to=";
+  private static final String ATTACHED_TO = "lumeo.attached-to=";
 
   private static final String GRANT_USER = "lumeo.grant-user=";
   private static final String GRANT_GROUP = "lumeo.grant-group=";
