@@ -37,8 +37,10 @@ final class NbdListener {
   /// Whether every user can connect, so that each client's credentials must be checked.
   private final boolean isShared;
 
-  /// Takes over an accepted connection.
+  /// The receiver of accepted connections.
   interface Acceptor {
+    /// Takes over a connection.
+    ///
     /// @param otherUser null for a client that may use all exports
     void accept(SocketChannel channel, SocketAddress from, @Nullable UnixDomainPrincipal otherUser);
   }

@@ -77,7 +77,7 @@ public record GuestDiskService(LocalServiceContext context) {
             .toList();
     if (disks.size() != 1) {
       throw new StorageSystemException.NotFound(
-          ("domain %s has %d writable raw disks on volume '%s'; it needs one, with the source of the volume's export")
+          "domain %s has %d writable raw disks on volume '%s'; it needs one, with the source of the volume's export"
               .formatted(domain.name(), disks.size(), volume.name()));
     }
     var disk = disks.getFirst();

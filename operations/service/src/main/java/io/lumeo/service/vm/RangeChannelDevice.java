@@ -27,6 +27,8 @@ final class RangeChannelDevice implements BlockDevice {
 
   /// Is told of each read and write before it starts.
   interface TransferListener {
+    /// Admits a transfer.
+    ///
     /// @throws StorageSystemException to fail it
     void onTransfer(VolumeRange range) throws StorageSystemException;
   }

@@ -33,7 +33,8 @@ public final class LibvirtDaemon implements AutoCloseable {
       hostname "$3"
       cd /
       mount -t tmpfs -o mode=755 none /run
-      mkdir /run/guest
+      mkdir /run/guest /run/usr
+      mount --bind "$usr" /run/usr
       cp "$initramfs" /run/guest/initramfs
       cp "${initramfs%/*}/vmlinuz" /run/guest
       (cat /etc/passwd; echo libvirt-qemu:x:65534:65534::/:/bin/false) >/run/passwd
@@ -42,7 +43,7 @@ public final class LibvirtDaemon implements AutoCloseable {
       for file in passwd group hosts; do mount --bind /run/$file /etc/$file; done
       mount --bind "$directory/etc" /etc/libvirt
       mount -t tmpfs -o mode=755 none /var
-      mount --bind "$usr" /usr
+      mount --bind /run/usr /usr
       /usr/sbin/libvirtd &
       wait
       """;
