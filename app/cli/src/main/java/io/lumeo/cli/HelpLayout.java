@@ -26,6 +26,7 @@ public final class HelpLayout {
           new Topic("Protection", "policy retention bucket trash"),
           new Topic("Monitoring", "doctor host alerts forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),
+          new Topic("Containers", "csi docker-plugin snapshotter"),
           new Topic(
               "Administration",
               "serve login config agent helper lvm grow trim tune plan state completion help"));

@@ -149,7 +149,7 @@ class ListCommandsTest {
     lumeo.fails(3, "'monday' is not mounted", "volume umount images:base@latest");
     lumeo.fails(3, "snapshot web@monday does not exist", "volume umount images:web@monday");
     assertThat(lumeo.run("volume", "umount", "local:vg/home").err())
-        .contains("mounting requires a pool, cluster or gateway directory");
+        .contains("'home' is not mounted");
   }
 
   @Test

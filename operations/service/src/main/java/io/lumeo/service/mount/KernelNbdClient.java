@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 /// Connects the kernel's NBD devices to Unix sockets, through the generic netlink interface of
 /// `linux/nbd-netlink.h`. Unlike `nbd-client`, it names the device in sysfs, and can give a device
 /// a new connection and size while its I/O waits.
+@SuppressWarnings("ByteBufferBackingArray") // every buffer comes from ByteBuffer.allocate
 final class KernelNbdClient {
   private static final int AF_UNIX = 1;
   private static final int AF_NETLINK = 16;

@@ -1,5 +1,7 @@
 package io.lumeo.compatibility.containers;
 
+import io.lumeo.testing.TestTimeouts;
+import java.util.UUID;
 import static io.lumeo.compatibility.containers.CsiClient.BLOCK;
 import static io.lumeo.compatibility.containers.CsiClient.MIB;
 import static io.lumeo.compatibility.containers.CsiClient.assertFails;
@@ -38,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The CSI driver on a pool, with a test for each fault that other drivers have had. Needs root.
 @Tag("plugins")
+@Tag("grpc")
 class CsiDriverIT {
   private static final Csi.VolumeCapability EXT4 = CsiClient.fileSystem("ext4");
   private static final Csi.VolumeCapability XFS = CsiClient.fileSystem("xfs");
@@ -366,12 +369,13 @@ class CsiDriverIT {
     assertThat(allocatedBytes(csi.snapshot(volume, "full"))).isGreaterThan(48 * MIB);
 
     Files.delete(file);
-    csi.release(volume);
+    ExternalTool.named("sync").run("--file-system", csi.target(volume)).expectSuccess();
 
-    assertThat(allocatedBytes(csi.snapshot(volume, "trimmed"))).isLessThan(16 * MIB);
+    // ext4 discards in the background.
+    await().atMost(TestTimeouts.HANG).until(() -> allocatedBytes(csi.snapshot(volume, "s" + UUID.randomUUID())) < 16 * MIB);
   }
 
-  private static long allocatedBytes(String snapshot) {
+private static long allocatedBytes(String snapshot) {
     return csi.grpc.stream(
             "csi.v1.SnapshotMetadata/GetMetadataAllocated",
             id(snapshot),

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility.containers;
 
+import io.lumeo.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The CSI driver with logical volumes and kernel NBD devices, in a guest. `curl` is the gRPC
 /// client.
 @Tag("plugins")
-@Tag("nightly")
+@Nightly
 class CsiInGuestIT {
   private static final String START =
       """

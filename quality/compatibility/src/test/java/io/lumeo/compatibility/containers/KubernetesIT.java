@@ -1,5 +1,6 @@
 package io.lumeo.compatibility.containers;
 
+import io.lumeo.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The Helm chart and the CSI driver with a real API server, kubelet and containerd. Needs root.
 @Tag("plugins")
-@Tag("nightly")
+@Nightly
 class KubernetesIT {
   @TempDir private Path scratch;
 
