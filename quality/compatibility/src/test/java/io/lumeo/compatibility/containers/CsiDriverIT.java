@@ -1,7 +1,5 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.testing.TestTimeouts;
-import java.util.UUID;
 import static io.lumeo.compatibility.containers.CsiClient.BLOCK;
 import static io.lumeo.compatibility.containers.CsiClient.MIB;
 import static io.lumeo.compatibility.containers.CsiClient.assertFails;
@@ -19,6 +17,7 @@ import io.lumeo.compatibility.LumeoUpProcess;
 import io.lumeo.grpc.generated.Csi;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.TestTimeouts;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -28,6 +27,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -372,10 +372,12 @@ class CsiDriverIT {
     ExternalTool.named("sync").run("--file-system", csi.target(volume)).expectSuccess();
 
     // ext4 discards in the background.
-    await().atMost(TestTimeouts.HANG).until(() -> allocatedBytes(csi.snapshot(volume, "s" + UUID.randomUUID())) < 16 * MIB);
+    await()
+        .atMost(TestTimeouts.HANG)
+        .until(() -> allocatedBytes(csi.snapshot(volume, "s" + UUID.randomUUID())) < 16 * MIB);
   }
 
-private static long allocatedBytes(String snapshot) {
+  private static long allocatedBytes(String snapshot) {
     return csi.grpc.stream(
             "csi.v1.SnapshotMetadata/GetMetadataAllocated",
             id(snapshot),

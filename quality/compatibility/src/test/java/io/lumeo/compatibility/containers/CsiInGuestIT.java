@@ -1,11 +1,11 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.grpc.generated.Csi;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.lumeo.compatibility.containers;
 
-import io.lumeo.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.ExternalTool;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.RepositoryPaths;
 import io.lumeo.testing.TestTimeouts;
 import io.lumeo.testing.rig.Launcher;
