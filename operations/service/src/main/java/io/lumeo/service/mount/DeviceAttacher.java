@@ -220,6 +220,11 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.write(directory.resolve(SOURCE), Json.write(source));
     if (source.isDevice()) {
+      if (!Files.exists(Path.of(source.address()))) {
+        throw new StorageException.Failed(
+            "%s does not exist; check that udev is running, or run 'vgmknodes'"
+                .formatted(source.address()));
+      }
       return Files.createSymbolicLink(directory.resolve(DEVICE_LINK), Path.of(source.address()))
           .toRealPath();
     }
