@@ -84,7 +84,7 @@ public final class HelpLayout {
         var command = help.subcommands().get(name);
         if (command != null) {
           text.append(
-              "  %-12s%s%n".formatted(name, command.commandSpec().usageMessage().description()[0]));
+              "  %-15s%s%n".formatted(name, command.commandSpec().usageMessage().description()[0]));
         }
       }
     }
