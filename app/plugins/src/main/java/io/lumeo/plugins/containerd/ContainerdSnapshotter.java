@@ -13,7 +13,6 @@ import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -286,7 +285,7 @@ public final class ContainerdSnapshotter {
     var parent = layers.find(layer.parent()).map(Layer::volume).orElse("");
     long bytes = 0;
     for (var volume : storage.list()) {
-      long used = volume.data() instanceof SpaceUsage data ? data.usedBytes() : 0;
+      long used = volume.data() == null ? 0 : volume.data().usedBytes();
       bytes +=
           volume.uuid().equals(layer.volume()) ? used : volume.uuid().equals(parent) ? -used : 0;
     }
@@ -330,7 +329,12 @@ public final class ContainerdSnapshotter {
     return Containerd.Info.newBuilder()
         .setName(layer.key())
         .setParent(layer.parent())
-        .setKind(Containerd.Kind.valueOf(layer.kind().name()))
+        .setKind(
+            switch (layer.kind()) {
+              case VIEW -> Containerd.Kind.VIEW;
+              case ACTIVE -> Containerd.Kind.ACTIVE;
+              case COMMITTED -> Containerd.Kind.COMMITTED;
+            })
         .setCreatedAt(GrpcService.timestamp(layer.createdAt()))
         .setUpdatedAt(GrpcService.timestamp(layer.updatedAt()))
         .putAllLabels(layer.labels())

@@ -186,7 +186,8 @@ public final class CsiDriver {
     }
     if (!mode.name().startsWith("SINGLE_NODE")) {
       return Optional.of(
-          "access mode %s is not supported; use ReadWriteOnce or ReadWriteOncePod".formatted(mode));
+          "access mode %s is not supported; use ReadWriteOnce or ReadWriteOncePod"
+              .formatted(mode.name()));
     }
     return type.isEmpty()
             || Stream.of(FileSystemType.values()).anyMatch(it -> it.typeName().equals(type))

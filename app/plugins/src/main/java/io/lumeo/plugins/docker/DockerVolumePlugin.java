@@ -13,7 +13,6 @@ import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.FileSystemType;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.ProvisioningService.ProvisioningSpec;
-import io.lumeo.storage.SpaceUsage;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -113,8 +112,9 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
     var type = options.remove("fs");
     var pool = Objects.requireNonNullElse(options.remove("pool"), "");
     var tags = new ArrayList<>(List.of(TAG));
-    if (options.remove("tags") instanceof String list) {
-      tags.addAll(List.of(list.split(",")));
+    var list = options.remove("tags");
+    if (list != null) {
+      tags.addAll(List.of(list.split(",", -1)));
     }
     if (type != null) {
       tags.add(FILE_SYSTEM_TAG + FileSystemType.named(type));
@@ -187,8 +187,8 @@ public final class DockerVolumePlugin implements HttpServer.Handler {
   private Map<String, ?> describe(Volume volume) throws IOException {
     var status =
         new TreeMap<String, Object>(Map.of("uuid", volume.uuid(), "sizeBytes", volume.sizeBytes()));
-    if (volume.data() instanceof SpaceUsage data) {
-      status.put("usedBytes", data.usedBytes());
+    if (volume.data() != null) {
+      status.put("usedBytes", volume.data().usedBytes());
     }
     return Map.of("Name", volume.name(), "Mountpoint", activeMountPoint(volume), "Status", status);
   }

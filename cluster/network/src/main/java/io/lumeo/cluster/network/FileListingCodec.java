@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.binary.BinaryDecoder;
 import io.lumeo.common.binary.BinaryEncoder;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// The binary encoding of a [FileListingPage]. In JSON, encoding and parsing would take most of the
@@ -52,7 +53,7 @@ final class FileListingCodec {
         in.flag());
   }
 
-  private static TreeMap<String, String> readMetadata(BinaryDecoder in) {
+  private static SortedMap<String, String> readMetadata(BinaryDecoder in) {
     var metadata = new TreeMap<String, String>();
     for (int left = in.count(); left > 0; left--) {
       metadata.put(in.text(), in.text());

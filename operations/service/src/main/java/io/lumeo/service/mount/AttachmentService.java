@@ -90,7 +90,7 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     if ((isBlank || volume.tags().contains(FORMATTING)) && FILE_SYSTEMS.probe(device).isEmpty()) {
       var storage = new ProvisioningService(context);
       storage.retag(volume, List.of(FORMATTING), List.of(ProvisioningService.BLANK));
-      FILE_SYSTEMS.format(device, Objects.requireNonNullElse(type, FileSystemType.EXT4));
+      FILE_SYSTEMS.formatEmpty(device, Objects.requireNonNullElse(type, FileSystemType.EXT4));
       return requireFileSystem(storage.resolve(volume.uuid()), device, type);
     }
     return requireFileSystem(volume, device, type);

@@ -40,10 +40,14 @@ record FileSystemTools(ExternalToolRunner tools) {
     return result.output().lines().findFirst();
   }
 
-  /// Creates an empty file system. It has no `lost+found`, which databases and images do not
-  /// expect; `e2fsck` creates that when needed.
   void format(Path device, FileSystemType type) throws IOException {
     tools.runChecked(type.debianPackage(), List.of("mkfs." + type, "-q", device.toString()));
+  }
+
+  /// Creates a file system without `lost+found`, which databases and images do not expect. `e2fsck`
+  /// creates it when needed.
+  void formatEmpty(Path device, FileSystemType type) throws IOException {
+    format(device, type);
     if (type == FileSystemType.EXT4) {
       tools.runChecked(
           type.debianPackage(),

@@ -55,10 +55,11 @@ final class VolumeMounter {
   /// Mounts the volume. A failure leaves nothing behind but the mount point.
   MountRecord mount(MountRequest request, VolumeSource source) throws IOException {
     clearLeftovers(request.name());
-    if (DEVICES.device(request.attachment()).orElse(null) instanceof Path device) {
+    var attached = DEVICES.device(request.attachment());
+    if (attached.isPresent()) {
       throw new StorageException.Busy(
           "'%s' is attached as %s, probably for a container; stop that first, or mount a snapshot"
-              .formatted(request.displayName(), device));
+              .formatted(request.displayName(), attached.get()));
     }
     var mountPoint = Files.createDirectories(request.mountPoint()).toRealPath();
     var mount =
@@ -195,12 +196,12 @@ final class VolumeMounter {
   /// @param force whether to discard cached writes if the server is not running
   MountRecord umount(MountRecord mount, boolean force) throws IOException {
     requireRoot();
-    if (isMounted(mount)
-        && DEVICES.problem(mount.attachment()).orElse(null) instanceof String problem) {
+    var problem = isMounted(mount) ? DEVICES.problem(mount.attachment()) : Optional.<String>empty();
+    if (problem.isPresent()) {
       if (!force) {
         throw new StorageException.Busy(
             "cannot flush '%s': %s; start its server, or discard unwritten data with --force"
-                .formatted(mount.displayName(), problem));
+                .formatted(mount.displayName(), problem.get()));
       }
       DEVICES.abort(mount.attachment());
       FILE_SYSTEMS.unmount(mount.mountPoint());
