@@ -184,14 +184,15 @@ class CsiDriverIT {
                     Empty.getDefaultInstance(),
                     Csi.GetCapacityResponse.getDefaultInstance())
                 .getAvailableCapacity();
-    long before = capacity.getAsLong();
-    var most = csi.create(request("most", before / MIB - 8));
-    csi.publish(most, BLOCK);
+    long mib = capacity.getAsLong() / MIB;
+    var half = csi.create(request("half", mib / 2));
+    csi.publish(half, BLOCK);
 
-    assertThat(capacity.getAsLong()).isEqualTo(8 * MIB);
-    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.create(request("more", 16)));
-    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.expand(most, before / MIB + 8));
-    csi.create(request("more", 16).putParameters("overcommit", "20"));
+    // The pool's size follows the free space of a disk that other tests use too.
+    assertThat(capacity.getAsLong() / MIB).isBetween(mib / 4, mib * 3 / 4);
+    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.create(request("more", mib)));
+    assertFails(Code.RESOURCE_EXHAUSTED, () -> csi.expand(half, 2 * mib));
+    csi.create(request("more", mib).putParameters("overcommit", "40"));
   }
 
   @Test
