@@ -224,7 +224,7 @@ class NativeFileHandle {
   // The following methods are safe only before the handle is shared with other threads.
 
   /// A path to the open file that stays valid if the file is renamed or deleted.
-  private Path procPath() {
+  Path procPath() {
     return Path.of("/proc/self/fd/" + fd);
   }
 

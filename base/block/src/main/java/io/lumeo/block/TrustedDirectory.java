@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Symlink-safe access to the files of a directory that may belong to another user, such as a
 /// pool's.
@@ -85,8 +86,25 @@ public final class TrustedDirectory implements Closeable {
       throw new StorageException.InvalidArgument(
           path + " is not a directory; specify a pool's directory");
     }
-    var real = resolve(path.toAbsolutePath(), named.owner(), new ArrayList<>());
+    var real = resolve(path.toAbsolutePath(), named, new ArrayList<>());
     return of(path, descend(real), named, false);
+  }
+
+  /// Pins an existing regular file, regardless of its owner. Another user's link may lead only to
+  /// that user's file.
+  ///
+  /// @throws StorageException.Denied if the path contains an untrusted link or is replaced
+  ///   concurrently
+  /// @throws IOException if it is missing or cannot be opened
+  public static PinnedFile pin(Path file) throws IOException {
+    var named = Files.readAttributes(file, PosixFileAttributes.class);
+    var real = resolve(file.toAbsolutePath(), named, new ArrayList<>());
+    var name = String.valueOf(real.getFileName());
+    try (var parent = openParentOf(real)) {
+      requireSame(file, named, parent.requireFile(name, parent.attributesOf(name)));
+      parent.requireSingleLink(name);
+      return parent.openPinned(name, LinuxSyscalls.O_PATH, named);
+    }
   }
 
   /// Opens the directory that contains `file`.
@@ -408,6 +426,28 @@ public final class TrustedDirectory implements Closeable {
         name, file -> (FileChannel) directory.newByteChannel(file, options, mode(permissions)));
   }
 
+  /// Creates an empty file that only the caller can access, and pins it.
+  ///
+  /// @throws IOException if the name exists, or the file cannot be created or is replaced
+  public PinnedFile createPinned(String name) throws IOException {
+    return openPinned(
+        name, LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_EXCL, null);
+  }
+
+  /// @param checked the file that must be opened; null for the one that has the name afterward
+  private PinnedFile openPinned(String name, int flags, @Nullable PosixFileAttributes checked)
+      throws IOException {
+    var handle = new NativeFileHandle(path.resolve(name), flags);
+    try {
+      requireSame(
+          handle.path(), checked == null ? attributesOf(name) : checked, handle.attributes());
+      return new PinnedFile(handle);
+    } catch (IOException | RuntimeException e) {
+      handle.close();
+      throw e;
+    }
+  }
+
   /// Atomically renames a file, replacing any existing target.
   ///
   /// @throws IOException if it is missing or cannot be renamed
@@ -440,25 +480,29 @@ public final class TrustedDirectory implements Closeable {
 
   // Path resolution
 
-  /// Resolves symbolic links. Another user's link may lead only to that user's directory.
-  private static Path resolve(Path absolute, UserPrincipal owner, List<Path> followed)
+  /// Resolves symbolic links. Another user's link may lead only to that user's `target`.
+  private static Path resolve(Path absolute, PosixFileAttributes target, List<Path> followed)
       throws IOException {
     var real = Objects.requireNonNull(absolute.getRoot());
     for (var name : absolute) {
       real = real.resolve(name).normalize();
       var found = Files.readAttributes(real, PosixFileAttributes.class, NOFOLLOW_LINKS);
       if (found.isSymbolicLink()) {
-        if (!isTrusted(found, owner)) {
+        if (!isTrusted(found, target.owner())) {
           throw new StorageException.Denied(
-              ("refusing to follow %s: it is a link owned by user %s to a directory owned"
-                      + " by user %s; specify the directory itself")
-                  .formatted(real, found.owner().getName(), owner.getName()));
+              ("refusing to follow %1$s: it is a link owned by user %2$s to a %3$s owned"
+                      + " by user %4$s; specify the %3$s itself")
+                  .formatted(
+                      real,
+                      found.owner().getName(),
+                      target.isDirectory() ? "directory" : "file",
+                      target.owner().getName()));
         }
         followed.add(real);
         if (followed.size() > MAX_LINKS) {
           throw replacedError(followed.getFirst());
         }
-        real = resolve(real.resolveSibling(Files.readSymbolicLink(real)), owner, followed);
+        real = resolve(real.resolveSibling(Files.readSymbolicLink(real)), target, followed);
       }
     }
     return real;
@@ -522,13 +566,7 @@ public final class TrustedDirectory implements Closeable {
 
   /// @param trustsGroup whether a file of the directory's group is trusted regardless of its owner
   private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
-    var found =
-        call(
-            name,
-            file ->
-                directory
-                    .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
-                    .readAttributes());
+    var found = attributesOf(name);
     if (found.isSymbolicLink()) {
       throw untrustedError(name, "is a link");
     }
@@ -536,12 +574,27 @@ public final class TrustedDirectory implements Closeable {
         && !(trustsGroup && found.group().equals(attributes.group()))) {
       throw untrustedError(name, "belongs to user " + found.owner().getName());
     }
-    if (found.isRegularFile()
-        && isShared()
+    if (found.isRegularFile()) {
+      requireSingleLink(name);
+    }
+    return found;
+  }
+
+  private PosixFileAttributes attributesOf(String name) throws IOException {
+    return call(
+        name,
+        file ->
+            directory
+                .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                .readAttributes());
+  }
+
+  /// Applies only if another user could have created the link.
+  private void requireSingleLink(String name) throws IOException {
+    if (isShared()
         && (int) Files.getAttribute(path.resolve(name), "unix:nlink", NOFOLLOW_LINKS) > 1) {
       throw untrustedError(name, "is a hard link");
     }
-    return found;
   }
 
   private static boolean isTrusted(PosixFileAttributes found, UserPrincipal ownerOfDirectory) {

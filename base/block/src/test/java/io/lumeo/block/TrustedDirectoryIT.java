@@ -105,6 +105,23 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
     }
   }
 
+  @Test
+  void anotherUsersLinkIsPinnedOnlyIfItLeadsToThatUsersFile() throws IOException {
+    give(pool, OWNER);
+    give(Files.createSymbolicLink(file, secret), OWNER);
+    var indirect = Files.createSymbolicLink(pool.resolve("directory"), secret.getParent());
+    give(indirect, OWNER);
+    assertDenied(() -> TrustedDirectory.pin(file), "is a link owned by user " + OWNER);
+    assertDenied(() -> TrustedDirectory.pin(indirect.resolve("file")), "is a link owned by user");
+    var hard = Files.createLink(pool.resolve("hard"), secret);
+    assertDenied(() -> TrustedDirectory.pin(hard), "is a hard link");
+
+    give(secret, OWNER);
+    try (var pinned = TrustedDirectory.pin(file)) {
+      assertThat(pinned.path()).hasContent("secret");
+    }
+  }
+
   private static void give(Path path, int user) throws IOException {
     Files.setAttribute(path, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
   }

@@ -20,6 +20,23 @@ import org.junit.jupiter.api.Test;
 class TrustedDirectoryTest extends TrustedDirectoryTestBase {
 
   @Test
+  void pinnedFileIsUnaffectedByALinkInItsPlace() throws IOException {
+    try (var directory = TrustedDirectory.open(pool);
+        var created = directory.createPinned("file");
+        var existing = TrustedDirectory.pin(file)) {
+      Files.delete(file);
+      Files.createSymbolicLink(file, secret);
+
+      Files.writeString(created.path(), "image");
+
+      assertThat(existing.path()).hasContent("image");
+      assertThat(secret).hasContent("secret");
+      assertThatThrownBy(() -> directory.createPinned("file"))
+          .isInstanceOf(StorageException.AlreadyExists.class);
+    }
+  }
+
+  @Test
   void writesReadsAndDeletes() throws IOException {
     try (var directory = TrustedDirectory.openParentOf(file)) {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.agent.runs.SnapshotCopyRun;
 import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.LocalCommandRunner;
@@ -19,6 +20,7 @@ import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
 import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.content.VolumeRange;
@@ -26,6 +28,7 @@ import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -66,7 +69,15 @@ public record DiskImageService(LocalServiceContext context) {
   public ChangeSetResult importImage(
       Path file, @Nullable ImageFormat format, StorageAddress pool, String name)
       throws StorageSystemException, IOException {
-    var image = SourceImage.of(file, format == null ? ImageFormat.ofExtension(file) : format);
+    var actualFormat = format == null ? ImageFormat.ofExtension(file) : format;
+    try (var pinned = SourceImage.pin(file)) {
+      return importImage(SourceImage.of(pinned, file, actualFormat), file, pool, name);
+    }
+  }
+
+  private ChangeSetResult importImage(
+      SourceImage image, Path file, StorageAddress pool, String name)
+      throws StorageSystemException, IOException {
     var handle = context.open(pool.system());
     SnapshotCopyRun.checkReadable(handle.host());
     var system = handle.host().system();
@@ -118,10 +129,7 @@ public record DiskImageService(LocalServiceContext context) {
       throws StorageSystemException, IOException {
     var actualFormat = format == null ? ImageFormat.ofExtension(path) : format;
     var file = path.toAbsolutePath();
-    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new StorageException.AlreadyExists(
-          "%s already exists; delete it or choose another name".formatted(path));
-    }
+    requireAbsent(path);
     if (!Files.isWritable(file.resolveSibling(""))) {
       throw new StorageException.NotFound(
           "cannot create %s; check that its directory exists and is writable".formatted(path));
@@ -131,14 +139,19 @@ public record DiskImageService(LocalServiceContext context) {
     var system = handle.host().system();
     var names = handle.resolverFactory().apply(system.basicInventory());
     var volume = IncompleteCopyValidator.check(names.volumeOrSnapshot(address.path()));
-    var partial = Files.createTempFile(file.resolveSibling(""), ".lumeo-", ".partial");
-    try (var workspace = context.workspace(handle.configuration());
+    var partialName = ".lumeo-%016x.partial".formatted(context.random().nextLong());
+    // Another user may own the directory, so the file is never opened by name.
+    try (var directory = TrustedDirectory.openParentOf(file);
+        var pinned = directory.createPinned(partialName);
+        var _ = (Closeable) () -> directory.delete(partialName);
+        var workspace = context.workspace(handle.configuration());
         var progress = context.progress(ProgressActivity.TRANSFER)) {
+      var partial = pinned.path();
       var run = new SnapshotCopyRun(workspace.changes(), workspace.recorder(), context.author());
       var snapshot =
           volume.isSnapshot()
               ? volume.uuid()
-              : createSnapshot(run.applier(), system, volume.uuid());
+              : createSnapshot(run.applier(), system, names.inventory(), volume.uuid());
       Function<String, List<String>> convert =
           source ->
               List.of(
@@ -155,15 +168,21 @@ public record DiskImageService(LocalServiceContext context) {
         try (var written = FileChannel.open(partial)) {
           written.force(true);
         }
-        Files.move(partial, file);
+        requireAbsent(path);
+        directory.rename(partialName, String.valueOf(file.getFileName()));
         return new ExportedImage(file.toString(), actualFormat, volume.sizeBytes(), dataBytes);
       } finally {
         if (!volume.isSnapshot()) {
           deleteTemporary(run.applier(), system, snapshot);
         }
       }
-    } finally {
-      Files.deleteIfExists(partial);
+    }
+  }
+
+  private static void requireAbsent(Path file) throws StorageException {
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw new StorageException.AlreadyExists(
+          "%s already exists; delete it or choose another name".formatted(file));
     }
   }
 
@@ -192,19 +211,20 @@ public record DiskImageService(LocalServiceContext context) {
     return changes.applyOrThrow(system, begin).volumes().getFirst();
   }
 
-  private String createSnapshot(
-      SnapshotCopier.ChangeApplier changes, StorageSystem system, String volume)
+  /// Returns the snapshot's UUID without another query, whose failure would leave it behind.
+  ///
+  /// @param before tells it apart from the existing objects that the outcome also lists
+  String createSnapshot(
+      SnapshotCopier.ChangeApplier changes, StorageSystem system, Inventory before, String volume)
       throws StorageSystemException {
     var name = "export-%08x".formatted(context.random().nextInt());
     var change = new Change.CreateSnapshot(volume, name, null, false, true, new TreeSet<>());
-    changes.applyOrThrow(system, change);
-    return system.basicInventory().volumes().stream()
-        .filter(one -> one.isSnapshot() && one.name().equals(name) && volume.equals(one.origin()))
+    return changes.applyOrThrow(system, change).volumes().stream()
+        .filter(uuid -> before.volume(uuid).isEmpty() && before.pool(uuid).isEmpty())
         .findFirst()
         .orElseThrow(() ->
             new StorageSystemException.NotFound(
-                "the temporary snapshot %s was deleted; export again".formatted(name)))
-        .uuid();
+                "the temporary snapshot %s was deleted; export again".formatted(name)));
   }
 
   private void deleteTemporary(

@@ -3,7 +3,9 @@ package io.lumeo.service.vm;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.PinnedFile;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// An untrusted image file that refers to no other file.
 ///
-/// @param file an absolute path
+/// @param file the path of a [PinnedFile]
 /// @param sizeBytes the size of its disk, in whole sectors
 record SourceImage(Path file, ImageFormat format, long sizeBytes) {
   /// From QEMU's `docs/interop/qcow2.txt`; big-endian. The last field exists from version 3.
@@ -37,17 +39,24 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
   private static final int QCOW2_MAGIC = 0x514649fb;
   private static final long EXTERNAL_DATA_FILE = 1 << 2;
 
-  /// Checks a file. The header is read here, because even `qemu-img info` may open the files that
-  /// it names (CVE-2024-4467).
-  static SourceImage of(Path path, ImageFormat format) throws IOException {
-    var file = path.toAbsolutePath();
-    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+  /// Opens a file without following another user's link to a file that this user does not own.
+  static PinnedFile pin(Path path) throws IOException {
+    if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
       throw new StorageException.NotFound(
           "%s is not a readable regular file; check the path".formatted(path));
     }
-    long bytes = format == ImageFormat.RAW ? Files.size(file) : qcow2Bytes(file);
+    return TrustedDirectory.pin(path);
+  }
+
+  /// Checks a file. The header is read here, because even `qemu-img info` may open the files that
+  /// it names (CVE-2024-4467).
+  ///
+  /// @param name the file's name in messages
+  static SourceImage of(PinnedFile pinned, Path name, ImageFormat format) throws IOException {
+    var file = pinned.path();
+    long bytes = format == ImageFormat.RAW ? Files.size(file) : qcow2Bytes(file, name);
     if (bytes <= 0 || bytes > Long.MAX_VALUE - BlockDevice.SECTOR_BYTES) {
-      throw invalid(file, "is empty or has an invalid size; check that it is complete");
+      throw invalid(name, "is empty or has an invalid size; check that it is complete");
     }
     long sectors = Math.ceilDiv(bytes, BlockDevice.SECTOR_BYTES);
     return new SourceImage(file, format, sectors * BlockDevice.SECTOR_BYTES);
@@ -64,25 +73,25 @@ record SourceImage(Path file, ImageFormat format, long sizeBytes) {
     return "json:" + Json.writeString(options);
   }
 
-  private static long qcow2Bytes(Path file) throws IOException {
+  private static long qcow2Bytes(Path file, Path name) throws IOException {
     int headerBytes = (int) QCOW2_HEADER.byteSize();
     ByteBuffer header;
     try (var input = Files.newInputStream(file)) {
       header = ByteBuffer.wrap(Arrays.copyOf(input.readNBytes(headerBytes), headerBytes));
     }
     if (header.getInt(offset("magic")) != QCOW2_MAGIC) {
-      throw invalid(file, "is not a qcow2 image; check its format");
+      throw invalid(name, "is not a qcow2 image; check its format");
     }
     if (header.getLong(offset("backing_file_offset")) != 0
         || (header.getInt(offset("version")) > 2
             && (header.getLong(offset("incompatible_features")) & EXTERNAL_DATA_FILE) != 0)) {
       throw invalid(
-          file,
+          name,
           "has a backing file or an external data file, which could be any file of this machine;"
               + " if you trust it, flatten it first with 'qemu-img convert'");
     }
     if (header.getInt(offset("crypt_method")) != 0) {
-      throw invalid(file, "is encrypted; decrypt it first with 'qemu-img convert'");
+      throw invalid(name, "is encrypted; decrypt it first with 'qemu-img convert'");
     }
     return header.getLong(offset("size"));
   }

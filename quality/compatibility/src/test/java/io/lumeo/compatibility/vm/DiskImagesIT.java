@@ -10,6 +10,7 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephTestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +75,20 @@ class DiskImagesIT {
     var copy = directory.resolve("copy.raw");
     lumeo("volume", "export", "disk", copy).expectSuccess();
     qemuImg("compare", "-f", "raw", "-F", "raw", disguised, copy);
+  }
+
+  @Test
+  void anotherUsersLinksAreNotFollowed() throws IOException {
+    var secret = Files.writeString(directory.resolve("secret"), "password");
+    var toFile = Files.createSymbolicLink(directory.resolve("disk.raw"), secret);
+    lumeo("volume", "import", "own", toFile).expectSuccess();
+
+    var toDirectory = Files.createSymbolicLink(directory.resolve("out"), directory);
+    for (var link : List.of(toFile, toDirectory)) {
+      Files.setAttribute(link, "unix:uid", 54321, LinkOption.NOFOLLOW_LINKS);
+    }
+    assertFails("refusing to follow", "volume", "import", "disk", toFile);
+    assertFails("refusing to follow", "volume", "export", "own", toDirectory.resolve("copy.raw"));
   }
 
   @Test
