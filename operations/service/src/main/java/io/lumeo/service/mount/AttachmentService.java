@@ -7,10 +7,10 @@ import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.ProvisioningService;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.StorageAddress;
-import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.IncompleteCopyValidator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -233,10 +233,8 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
     var directory = gateway == null ? target.directory() : Optional.of(gateway);
     var own = directory.flatMap(GatewayDirectory::at);
     if (own.isPresent()) {
-      var attachment =
-          VolumeTags.attachmentIn(volume.tags()).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id);
-      return VolumeSource.nbd(
-          own.get().socket().toString(), volume.uuid() + attachment.orElse(""), readOnly);
+      var export = VolumeSource.gatewayExport(volume.uuid(), volume.tags());
+      return VolumeSource.nbd(own.get().socket().toString(), export, readOnly);
     }
     var address = volume.attributes().address();
     if (address == null && !volume.active() && directory.isEmpty()) {
@@ -250,8 +248,12 @@ public record AttachmentService(LocalServiceContext context, @Nullable Path gate
               ? "volume '%s' is not exported; start its server".formatted(volume.name())
               : "%s is not the directory of a gateway".formatted(gateway));
     }
-    return address.startsWith("/")
-        ? localDevice(target, address, readOnly)
+    if (address.startsWith("/")) {
+      return localDevice(target, address, readOnly);
+    }
+    var pool = context.read(target, (_, names) -> names.inventory().pool(volume.pool()));
+    return pool.filter(it -> it.supports(StorageCapability.NODES)).isPresent()
+        ? VolumeSource.ofCluster(address, volume.uuid(), volume.tags(), readOnly)
         : VolumeSource.of(address, volume.uuid(), readOnly);
   }
 

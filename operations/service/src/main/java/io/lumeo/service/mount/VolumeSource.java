@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.storage.naming.RbdAddress;
+import io.lumeo.storage.naming.VolumeTags;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +33,26 @@ record VolumeSource(String address, boolean readOnly) {
   /// A volume at its own address. An NBD export is opened by UUID, so that a reconnection cannot
   /// reach another volume that has taken its name.
   static VolumeSource of(String address, String uuid, boolean readOnly) {
-    var byUuid =
-        address.replaceFirst(
-            "^(nbd[^:]*://[^/]*/)[^?]*",
-            "$1" + NbdExportPrefix.RECONNECT + Matcher.quoteReplacement(uuid));
-    return new VolumeSource(byUuid, readOnly);
+    return withExport(address, NbdExportPrefix.RECONNECT + uuid, readOnly);
+  }
+
+  /// A cluster's volume at its own address.
+  static VolumeSource ofCluster(
+      String address, String uuid, Collection<String> tags, boolean readOnly) {
+    return withExport(address, URLEncoder.encode(gatewayExport(uuid, tags), UTF_8), readOnly);
+  }
+
+  /// The name of a volume's current attachment at a gateway. With [NbdExportPrefix#RECONNECT], the
+  /// client could take over a volume that another host has mounted.
+  static String gatewayExport(String uuid, Collection<String> tags) {
+    return uuid
+        + VolumeTags.attachmentIn(tags).map(id -> VolumeTags.ATTACHMENT_SEPARATOR + id).orElse("");
+  }
+
+  private static VolumeSource withExport(String address, String export, boolean readOnly) {
+    return new VolumeSource(
+        address.replaceFirst("^(nbd[^:]*://[^/]*/)[^?]*", "$1" + Matcher.quoteReplacement(export)),
+        readOnly);
   }
 
   boolean isDevice() {

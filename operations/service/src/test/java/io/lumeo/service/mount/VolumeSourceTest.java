@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.naming.VolumeTags;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +25,16 @@ class VolumeSourceTest {
         .containsEntry("server", Map.of("type", "inet", "host", "::1", "port", "10809"))
         .containsEntry("export", "reconnect/1234")
         .containsEntry("read-only", true);
+  }
+
+  @Test
+  void clusterVolumeIsOpenedAsItsAttachmentAndNeverAsAStandby() throws IOException {
+    var address = "nbd+unix:///db?socket=/nbd.sock";
+    assertThat(VolumeSource.ofCluster(address, "1234", List.of(), false).blockdev("n"))
+        .containsEntry("export", "1234");
+    var tags = List.of(VolumeTags.attachment("7"));
+    assertThat(VolumeSource.ofCluster(address, "1234", tags, false).blockdev("n"))
+        .containsEntry("export", "1234#7");
   }
 
   @Test
