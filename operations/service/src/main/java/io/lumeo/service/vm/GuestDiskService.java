@@ -3,6 +3,7 @@ package io.lumeo.service.vm;
 import io.lumeo.agent.libvirt.DomainDisk;
 import io.lumeo.agent.libvirt.LibvirtDomain;
 import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.NbdExportPrefix;
 import io.lumeo.nbd.client.NbdClient;
@@ -18,6 +19,7 @@ import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -118,7 +120,7 @@ public record GuestDiskService(LocalServiceContext context) {
   private static void reconnectAndResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
       throws StorageSystemException, IOException {
     var socket = UnixDomainSocketAddress.of(disk.socket());
-    try (var _ = NbdClient.connect(socket, NbdExportPrefix.REFRESH + volume.name())) {
+    try (var _ = refresh(socket, volume.name(), volume.sizeBytes())) {
       for (int attempt = 1; ; attempt++) {
         try {
           blockResize(domain, disk, volume);
@@ -135,6 +137,22 @@ public record GuestDiskService(LocalServiceContext context) {
         }
       }
     }
+  }
+
+  /// Disconnects the clients that know a smaller size. A gateway learns the new size only from a
+  /// lease renewal, and would disconnect no client before.
+  static NbdClient refresh(UnixDomainSocketAddress socket, String export, long sizeBytes)
+      throws StorageSystemException, IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(30), Duration.ofMillis(200));
+    do {
+      try (var probe = NbdClient.connect(socket, export)) {
+        if (probe.sizeBytes() >= sizeBytes) {
+          return NbdClient.connect(socket, NbdExportPrefix.REFRESH + export);
+        }
+      }
+    } while (retries.awaitNextAttempt());
+    throw new StorageSystemException.Unreachable(
+        "the server at %s still reports the old size".formatted(socket.getPath()));
   }
 
   private static void blockResize(LibvirtDomain domain, DomainDisk disk, Volume volume)
