@@ -73,6 +73,15 @@ final class SnapshotPolicyRun {
     return report.lines().isEmpty() ? run(volumes, context.system().basicInventory()) : report;
   }
 
+  /// Deletes the snapshots of an interrupted run, whose guest may have been thawed too early.
+  JobRunReport discard(Inventory current) throws IOException {
+    deleteAll(
+        existing(current),
+        current,
+        "the run was interrupted, so its guest may not have been frozen");
+    return report;
+  }
+
   /// Makes the run's snapshots. Those that are there already are left as they are.
   ///
   /// @param volumes their uuids

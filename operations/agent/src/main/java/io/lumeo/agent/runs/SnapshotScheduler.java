@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs one host's snapshot policies: creates due snapshots, applies retention, empties the trash.
 /// Not thread-safe.
 public final class SnapshotScheduler {
-  private static final System.Logger LOG = System.getLogger(SnapshotScheduler.class.getName());
+  private static final Duration THAW_RETRY_INTERVAL = Duration.ofMinutes(1);
 
   /// How often retention runs without another trigger.
   private static final Duration RETENTION_INTERVAL = Duration.ofHours(1);
@@ -41,6 +41,9 @@ public final class SnapshotScheduler {
 
   /// The interrupted runs whose post-snapshot hooks have already run.
   private final Set<JobRunRecord> released = new HashSet<>();
+
+  /// The interrupted runs whose guests could not be thawed. They stay in progress.
+  private final Set<JobRunRecord> frozen = new HashSet<>();
 
   /// The inventory at the start of this round, until the round changes something.
   private @Nullable Inventory current;
@@ -78,7 +81,7 @@ public final class SnapshotScheduler {
   public Instant round(List<ResolvedPolicy> policies, Inventory seen)
       throws StorageSystemException, IOException, InterruptedException {
     var inventory = resumeInterrupted(policies) ? context.system().basicInventory() : seen;
-    var next = Instant.MAX;
+    var next = frozen.isEmpty() ? Instant.MAX : context.now().plus(THAW_RETRY_INTERVAL);
     for (var policy : policies) {
       if (policy.settings().enabled()) {
         var nextCheck = roundLocked(policy, inventory);
@@ -93,6 +96,7 @@ public final class SnapshotScheduler {
   /// Clears the problems of paused or removed policies, which would never resolve.
   private void clearObsoleteProblems(List<ResolvedPolicy> policies) {
     var objects = new HashSet<String>();
+    frozen.forEach(run -> objects.add(run.task().id()));
     for (var policy : policies) {
       objects.add(ProblemStore.trashOf(policy.id()));
       if (policy.settings().enabled()) {
@@ -168,13 +172,26 @@ public final class SnapshotScheduler {
   private void resumeInterrupted(JobRunRecord run, ResolvedPolicy policy)
       throws StorageSystemException, IOException, InterruptedException {
     current = null;
-    if (!released.contains(run)) {
-      policy.settings().domain().ifPresent(this::thaw);
+    var domain = policy.settings().domain();
+    if (frozen.remove(run) || !released.contains(run)) {
+      domain.ifPresent(settings -> thaw(run, settings));
     }
     // The application paused for this run is still waiting, even if the storage is unreachable.
     if (!released.contains(run)
         && new SnapshotHookRunner(context, policy, run.scheduledAt()).after().isEmpty()) {
       released.add(run);
+    }
+    if (domain.isPresent()) {
+      var discarded =
+          new SnapshotPolicyRun(context, policy, run.scheduledAt())
+              .discard(context.system().basicInventory());
+      if (frozen.contains(run)) {
+        return;
+      }
+      if (!discarded.lines().isEmpty()) {
+        end(run, JobRunRecord.Result.FAILED, discarded.detail());
+        return;
+      }
     }
     if (ScheduledRunPlanner.isStillDue(policy.timetable(), run.scheduledAt(), context.now())
         && policy.settings().enabled()) {
@@ -194,16 +211,19 @@ public final class SnapshotScheduler {
   }
 
   /// The process that thaws a guest may have been killed with the agent, as systemd does.
-  private void thaw(DomainSettings settings) {
+  private void thaw(JobRunRecord run, DomainSettings settings) {
     var domain = new LibvirtDomain(context.host().commands(), settings.uri(), settings.name());
     try {
       if (domain.state() != LibvirtDomain.State.SHUT_OFF) {
         domain.virsh("domfsthaw");
       }
     } catch (StorageSystemException failure) {
-      // The policy's next run thaws it too, and raises an alert if it cannot.
-      LOG.log(
-          System.Logger.Level.WARNING, "the guest may still be frozen: {0}", failure.getMessage());
+      frozen.add(run);
+      context.report(
+          SNAPSHOT_RUN_FAILED,
+          run.task().id(),
+          "domain %s may still be frozen after an interrupted run: %s; run 'virsh domfsthaw' on it"
+              .formatted(settings.name(), failure.getMessage()));
     }
   }
 
@@ -248,6 +268,7 @@ public final class SnapshotScheduler {
 
   private void end(JobRunRecord run, JobRunRecord.Result result, String detail) {
     released.remove(run);
+    frozen.remove(run);
     context.end(run, result, detail);
     context.report(
         SNAPSHOT_RUN_FAILED, run.task().id(), result == JobRunRecord.Result.DONE ? null : detail);

@@ -599,6 +599,54 @@ class SnapshotSchedulerTest {
     assertThat(virshCalls()).startsWith("domstate", "domfsthaw");
   }
 
+  @Test
+  void failedThawAfterACrashIsReportedAndRepeated() throws Exception {
+    var terms = interruptAfterTheSnapshots();
+    var thaw = "domfsthaw) test -e $0.answers || exit 1; echo Thawed 2 filesystems ;;";
+    var scheduler = protection(hostWithVirsh(thaw));
+
+    assertThat(scheduler.round(terms)).isEqualTo(place.time.instant().plusSeconds(60));
+    assertThat(place.problems().of("host"))
+        .singleElement()
+        .satisfies(it -> assertThat(it.detail()).contains("domain web may still be frozen"));
+    assertThat(snapshots()).isEmpty();
+
+    Files.createFile(directory.resolve("virsh.answers"));
+    scheduler.round(terms);
+    assertThat(virshCalls()).startsWith("domstate", "domfsthaw", "domstate", "domfsthaw");
+    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(snapshots()).hasSize(2);
+  }
+
+  @Test
+  void completeGroupOfAnInterruptedFreezeIsTakenAgain() throws Exception {
+    var terms = interruptAfterTheSnapshots();
+
+    protection(hostWithVirsh("")).round(terms);
+
+    assertThat(virshCalls()).endsWith("domfsfreeze", "domfsthaw");
+    assertThat(snapshots())
+        .extracting(Volume::createdAt)
+        .containsExactly(place.time.instant(), place.time.instant());
+  }
+
+  /// Leaves a run of a policy with a domain in progress, with a complete group.
+  private List<ResolvedPolicy> interruptAfterTheSnapshots() throws Exception {
+    var terms = domainPolicy("name: '*'");
+    protection().round(terms);
+    at("2026-03-02T01:00:00Z");
+    var scheduled = place.time.instant();
+    place.runs().begin(RecurringHostJob.snapshot("web"), "host", scheduled, scheduled, scheduled);
+    var context =
+        new JobRunContext(hostWithVirsh(""), place.state(), ForecastSource.none(), () -> false);
+    new SnapshotPolicyRun(context, terms.getFirst(), scheduled)
+        .run(List.of(home, mail), system.inventory());
+    assertThat(snapshots()).hasSize(2);
+    Files.delete(directory.resolve("virsh.calls"));
+    at("2026-03-02T01:20:00Z");
+    return terms;
+  }
+
   /// Runs a policy with a domain once, and returns its problems.
   private String runWithDomain(String cases, String selector) throws Exception {
     var terms = domainPolicy(selector);
