@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterVolumeChange;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -114,6 +115,23 @@ class LiveMigrationTest {
     cluster.run(seconds(3));
     cluster.await(source.close());
 
+    cluster.await(write);
+    assertFilled(destination, 2);
+  }
+
+  @Test
+  void aSwitchoverWaitsWhileTheReplicasAreUnavailable() throws IOException {
+    var destination = open("gateway-2");
+    var datanodes = cluster.names(PeerIdentity.Role.DATANODE);
+    datanodes.forEach(cluster::pause);
+
+    var read = destination.read(0, SIZE);
+    cluster.run(seconds(30));
+    var write = write(destination, 2);
+    cluster.run(seconds(30));
+    datanodes.forEach(cluster::resume);
+
+    cluster.await(read);
     cluster.await(write);
     assertFilled(destination, 2);
   }

@@ -27,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 /// After a change it fails like an [AttachedVolume], so the writes of two gateways never alternate.
 ///
 /// A standby fails permanently with `REFUSED` if the holder's clients keep writing, with `BUSY` if
-/// it is not served within four lease times, and with `LEASE_LOST` after a rollback.
+/// they do not flush within four lease times, and with `LEASE_LOST` after a rollback. It waits
+/// indefinitely while masters, replicas or the holder are unavailable.
 ///
 /// Thread-safe.
 public final class MigratableVolume {
   /// The two ways to serve a request.
   private record Request<T>(
+      boolean isChange,
       Function<AttachedVolume, CompletableFuture<T>> local,
       Function<Remote, CompletableFuture<T>> remote) {}
 
@@ -81,13 +83,14 @@ public final class MigratableVolume {
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
     return run(
         new Request<>(
+            false,
             volume -> volume.read(offset, lengthBytes),
             holder -> readFrom(holder, offset, lengthBytes)));
   }
 
   /// Applies a change once this gateway holds the lease.
   public CompletableFuture<Ack> change(Function<AttachedVolume, CompletableFuture<Ack>> change) {
-    return run(new Request<>(change, this::requestHandover));
+    return run(new Request<>(true, change, this::requestHandover));
   }
 
   /// Applies a flush. A standby needs none: it has written nothing and read only durable data.
@@ -189,8 +192,10 @@ public final class MigratableVolume {
         || (branch != null && volume.isDetaching() && !volume.isChanged());
   }
 
-  /// Asks the masters first, because only they know whether this gateway may use the volume. The
-  /// deadline starts again while they are unavailable.
+  /// Asks the masters first, because only they know whether this gateway may use the volume.
+  ///
+  /// @param deadline until when the holder may refuse a handover because of unflushed writes; every
+  ///   other failure restarts it
   private <T> void attempt(
       Request<T> request, int attempts, long deadline, CompletableFuture<T> result) {
     if (failure == null && isStandby() && lookup.isDone()) {
@@ -207,16 +212,7 @@ public final class MigratableVolume {
                 context.forward(run(request), result);
               }
             },
-            cause -> {
-              boolean unavailable =
-                  cause.code() == Code.UNREACHABLE || cause.code() == Code.NOT_LEADER;
-              retry(
-                  request,
-                  attempts,
-                  unavailable ? context.attachDeadline() : deadline,
-                  cause,
-                  result);
-            });
+            cause -> retry(request, attempts, context.attachDeadline(), cause, result));
   }
 
   private <T> void askHolder(
@@ -227,15 +223,17 @@ public final class MigratableVolume {
             request.remote().apply(holder),
             result::complete,
             cause -> {
+              boolean unflushed = request.isChange() && cause.code() == Code.BUSY;
+              long next = unflushed ? deadline : context.attachDeadline();
               switch (cause.code()) {
                 case BUSY, UNREACHABLE, LEASE_LOST, REFUSED ->
-                    retry(request, attempts, deadline, cause, result);
+                    retry(request, attempts, next, cause, result);
                 // The holder learns of a resize with its next renewal.
                 case INVALID ->
                     retry(
                         request,
                         attempts,
-                        deadline,
+                        next,
                         new ClusterException(Code.BUSY, String.valueOf(cause.getMessage())),
                         result);
                 default -> result.completeExceptionally(cause);
@@ -252,7 +250,7 @@ public final class MigratableVolume {
     if (failure == null && isStandby()) {
       if (!GatewayContext.isTemporary(cause)) {
         failure = cause;
-      } else if (cause.code() != Code.LEASE_LOST && context.loop().nanos() - deadline > 0) {
+      } else if (context.loop().nanos() - deadline > 0) {
         failure =
             new ClusterException(
                 Code.BUSY, "cannot take over volume %s: %s".formatted(name(), cause.getMessage()));
