@@ -3,9 +3,12 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
 import io.lumeo.cluster.protocol.files.FileListingQuery.Scope;
+import io.lumeo.cluster.protocol.files.LifecycleConfig;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.ObjectLockConfig;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
@@ -124,6 +127,21 @@ public final class BucketManager {
     }
   }
 
+  /// Can be repeated after an interruption. Object Lock cannot be disabled, so this does not enable
+  /// it for a bucket that is already in use.
+  void createWithObjectLock(String bucket) throws IOException {
+    if (objectLock(bucket).isPresent()) {
+      return;
+    }
+    if (hasFiles(bucket)) {
+      throw Code.BUCKET_ALREADY_OWNED_BY_YOU.exception(
+          "the bucket exists without Object Lock; enable it with PutObjectLockConfiguration");
+    }
+    create(bucket);
+    setVersioning(bucket, true);
+    configureObjectLock(bucket, ObjectLockConfig.NO_DEFAULT_RETENTION);
+  }
+
   /// A file written concurrently is not lost: it implicitly recreates the bucket.
   void delete(String bucket) throws IOException {
     var kept = files.property(S3PropertyKeys.BUCKET + bucket);
@@ -170,6 +188,29 @@ public final class BucketManager {
               "another request changed the versioning state; try again")
           : e;
     }
+  }
+
+  /// Empty if the bucket does not have Object Lock.
+  Optional<ObjectLockConfig> objectLock(String bucket) throws IOException {
+    return files
+        .property(S3PropertyKeys.OBJECT_LOCK + bucket)
+        .map(value -> S3PropertyKeys.decode(value, ObjectLockConfig.class));
+  }
+
+  void configureObjectLock(String bucket, ObjectLockConfig config) throws IOException {
+    Code.INVALID_BUCKET_STATE.ifRefused(
+        () -> files.apply(new ClusterFileChange.ConfigureObjectLock(bucket, config)));
+  }
+
+  LifecycleConfig lifecycle(String bucket) throws IOException {
+    return files
+        .property(S3PropertyKeys.LIFECYCLE + bucket)
+        .map(value -> S3PropertyKeys.decode(value, LifecycleConfig.class))
+        .orElse(LifecycleConfig.NONE);
+  }
+
+  void configureLifecycle(String bucket, LifecycleConfig config) throws IOException {
+    files.apply(new ClusterFileChange.ConfigureLifecycle(bucket, config));
   }
 
   private static BucketVersioning versioning(Optional<String> stored) {

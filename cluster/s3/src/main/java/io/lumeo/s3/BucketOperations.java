@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import io.lumeo.cluster.protocol.files.LifecycleConfig;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
@@ -58,7 +59,12 @@ final class BucketOperations {
   /// bucket exists. The body is ignored; it can only name a region.
   S3Response create(S3RequestContext call) throws IOException {
     call.requireBucketAccess(UserRole.OPERATOR);
-    buckets.create(call.bucket());
+    if (call.request().isTrue("x-amz-bucket-object-lock-enabled")) {
+      call.authorizedPath(UserRole.ADMINISTRATOR);
+      buckets.createWithObjectLock(call.bucket());
+    } else {
+      buckets.create(call.bucket());
+    }
     return S3Response.empty(200).with("location", "/" + call.bucket());
   }
 
@@ -94,8 +100,7 @@ final class BucketOperations {
   S3Response setVersioning(S3RequestContext call) throws IOException {
     call.authorizedPath(UserRole.ADMINISTRATOR);
     buckets.requireAndRegister(call.bucket());
-    var wanted =
-        XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "VersioningConfiguration");
+    var wanted = call.xmlBody("VersioningConfiguration");
     if (wanted.text("MfaDelete").orElse("").equals("Enabled")) {
       throw Code.NOT_IMPLEMENTED.exception("MFA delete is not supported");
     }
@@ -103,8 +108,33 @@ final class BucketOperations {
     if (!status.equals("Enabled") && !status.equals("Suspended")) {
       throw XmlElement.malformed("Status must be Enabled or Suspended");
     }
-    buckets.setVersioning(call.bucket(), status.equals("Enabled"));
+    Code.INVALID_BUCKET_STATE.ifRefused(
+        () -> buckets.setVersioning(call.bucket(), status.equals("Enabled")));
     return S3Response.empty(200);
+  }
+
+  S3Response lifecycle(S3RequestContext call) throws IOException {
+    require(call);
+    var config = buckets.lifecycle(call.bucket());
+    if (config.rules().isEmpty()) {
+      throw Code.NO_SUCH_LIFECYCLE_CONFIGURATION.exception("the bucket has no lifecycle rules");
+    }
+    return S3Response.of(LifecycleXmlCodec.format(config));
+  }
+
+  S3Response setLifecycle(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
+    buckets.requireAndRegister(call.bucket());
+    buckets.configureLifecycle(
+        call.bucket(), LifecycleXmlCodec.parse(call.xmlBody(LifecycleXmlCodec.ROOT)));
+    return S3Response.empty(200);
+  }
+
+  S3Response deleteLifecycle(S3RequestContext call) throws IOException {
+    call.authorizedPath(UserRole.ADMINISTRATOR);
+    buckets.require(call.bucket());
+    buckets.configureLifecycle(call.bucket(), LifecycleConfig.NONE);
+    return S3Response.empty(204);
   }
 
   private void require(S3RequestContext call) throws IOException {

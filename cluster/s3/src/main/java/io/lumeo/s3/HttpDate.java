@@ -7,7 +7,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Formats and parses dates in HTTP headers.
+/// Formats and parses dates in HTTP headers and XML.
 public final class HttpDate {
   /// The JDK's RFC 1123 writes a day with one digit, which Go's clients refuse.
   private static final DateTimeFormatter FIXED =
@@ -18,6 +18,15 @@ public final class HttpDate {
 
   static String format(Instant time) {
     return FIXED.format(time);
+  }
+
+  /// Parses an ISO 8601 time with an offset and a four-digit year; returns empty if it is invalid.
+  static Optional<Instant> parseIso(String text) {
+    try {
+      return text.matches("\\d{4}-.*") ? Optional.of(Instant.parse(text)) : Optional.empty();
+    } catch (DateTimeParseException _) {
+      return Optional.empty();
+    }
   }
 
   /// Parses an RFC 1123 date; returns empty if it is invalid.

@@ -24,12 +24,17 @@ final class MultipartOperations {
   private final VersionedFileStore files;
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
+  private final ObjectLockOperations locks;
 
   MultipartOperations(
-      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+      VersionedFileStore files,
+      BucketManager buckets,
+      ObjectVersionResolver versions,
+      ObjectLockOperations locks) {
     this.files = files;
     this.buckets = buckets;
     this.versions = versions;
+    this.locks = locks;
   }
 
   S3Response initiate(S3RequestContext call) throws IOException {
@@ -40,6 +45,7 @@ final class MultipartOperations {
             .orElse(Map.of());
     var metadata = new HashMap<>(ObjectMetadataMapper.fromRequest(call.request()));
     metadata.putAll(checksum);
+    metadata.putAll(locks.fromRequest(call));
     buckets.requireAndRegister(call.bucket());
     var upload = files.beginUpload(path, metadata);
     return S3Response.of(result("InitiateMultipartUploadResult", call).add("UploadId", upload.id()))
@@ -113,7 +119,9 @@ final class MultipartOperations {
             result
                 .add(digestValue.algorithm().element(), digestValue.text())
                 .add("ChecksumType", digestValue.type()));
-    return S3Response.of(result).with(versions.finishWrite(file));
+    return S3Response.of(result)
+        .with(versions.finishWrite(file))
+        .with(ObjectMetadataMapper.expiration(buckets.lifecycle(call.bucket()), file));
   }
 
   S3Response abort(S3RequestContext call) throws IOException {

@@ -2,7 +2,11 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.LifecycleConfig;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.http.HeaderValidator;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.util.Arrays;
 import java.util.Base64;
@@ -28,17 +32,21 @@ final class ObjectMetadataMapper {
 
   private static final String USER_PREFIX = "x-amz-meta-";
 
-  /// Leaves space in the file metadata for a checksum and the part sizes.
+  /// Leaves space in the file metadata for a checksum, the part sizes and a lock.
   private static final int MAX_BYTES = 7 << 10;
 
   private static final Pattern PRINTABLE = Pattern.compile("[\t -~]*");
 
   private ObjectMetadataMapper() {}
 
-  /// Extracts the metadata to store from a request.
+  /// Extracts the metadata and tags to store from a request.
   static Map<String, String> fromRequest(S3Request request) throws S3Exception {
-    var metadata = new HashMap<String, String>();
+    var metadata =
+        S3ObjectMetadata.withTags(Map.of(), ObjectTaggingOperations.fromRequest(request));
     int bytes = 0;
+    for (var tag : metadata.entrySet()) {
+      bytes += (tag.getKey() + tag.getValue()).getBytes(UTF_8).length;
+    }
     for (var header : request.headers().entrySet()) {
       var name = header.getKey();
       if (STANDARD_HEADERS.contains(name) || name.startsWith(USER_PREFIX)) {
@@ -53,22 +61,23 @@ final class ObjectMetadataMapper {
     }
     if (bytes > MAX_BYTES) {
       throw Code.METADATA_TOO_LARGE.exception(
-          "metadata must not exceed %d bytes".formatted(MAX_BYTES));
+          "metadata and tags must not exceed %d bytes".formatted(MAX_BYTES));
     }
     metadata.computeIfPresent("content-encoding", (_, value) -> withoutAwsChunked(value));
     metadata.remove("content-encoding", "");
     return metadata;
   }
 
-  /// Returns the headers of a stored object, except its checksum. The metadata may come from non-S3
-  /// clients.
+  /// Returns the headers of a stored object, except its checksum and lock. The metadata may come
+  /// from non-S3 clients.
   static Map<String, String> toHeaders(Map<String, String> metadata) {
     var headers = new HashMap<>(Map.of("content-type", "binary/octet-stream"));
     metadata.forEach((key, value) -> {
       var name = key.toLowerCase(Locale.ROOT);
-      if (!HeaderValidator.isHeaderName(name)) {
-        headers.merge(
-            "x-amz-missing-meta", "1", (count, _) -> String.valueOf(Integer.parseInt(count) + 1));
+      if (key.startsWith(S3ObjectMetadata.TAG)) {
+        increment(headers, "x-amz-tagging-count");
+      } else if (!HeaderValidator.isHeaderName(name)) {
+        increment(headers, "x-amz-missing-meta");
       } else if (STANDARD_HEADERS.contains(name) || name.startsWith(USER_PREFIX)) {
         headers.put(name, printable(value));
       } else if (!isReserved(name)) {
@@ -83,6 +92,23 @@ final class ObjectMetadataMapper {
     return PRINTABLE.matcher(value).matches()
         ? value
         : "=?UTF-8?B?" + Base64.getEncoder().encodeToString(value.getBytes(UTF_8)) + "?=";
+  }
+
+  /// Returns the `x-amz-expiration` header if a lifecycle rule will expire a current version.
+  static Map<String, String> expiration(LifecycleConfig lifecycle, FileVersion file) {
+    return lifecycle
+        .expiration(file)
+        .filter(_ -> file.latest())
+        .map(it ->
+            Map.of(
+                "x-amz-expiration",
+                "expiry-date=\"%s\", rule-id=\"%s\""
+                    .formatted(HttpDate.format(it.at()), PercentEncoding.encode(it.ruleId()))))
+        .orElse(Map.of());
+  }
+
+  private static void increment(Map<String, String> headers, String name) {
+    headers.merge(name, "1", (count, _) -> String.valueOf(Integer.parseInt(count) + 1));
   }
 
   /// Keeps the prefix if the bare key is reserved.

@@ -2,8 +2,10 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
@@ -84,7 +86,7 @@ final class S3DeleteOperations {
   /// A cluster failure aborts the request, which is safe to retry.
   S3Response deleteObjects(S3RequestContext call) throws IOException {
     var versioning = begin(call);
-    var list = XmlElement.parse(call.payload().enableChecksum(null, _ -> {}), "Delete");
+    var list = call.xmlBody("Delete");
     var objects = list.all("Object");
     if (objects.isEmpty() || objects.size() > MAX_OBJECTS) {
       throw XmlElement.malformed("expected 1 to %d objects".formatted(MAX_OBJECTS));
@@ -143,7 +145,7 @@ final class S3DeleteOperations {
     var version = target.version();
     if (!versioning.isOff() && version != null) {
       var path = call.authorizedPath(UserRole.ADMINISTRATOR, call.bucket(), target.key());
-      return purge(versions.findById(versioning, path, version), target);
+      return purge(versions.findById(versioning, path, version), target, call.bypassesGovernance());
     }
     var path = call.authorizedPath(UserRole.OPERATOR, call.bucket(), target.key());
     if (version != null && !version.equals(ObjectVersionResolver.NULL)) {
@@ -175,15 +177,25 @@ final class S3DeleteOperations {
   }
 
   /// Deletes the oldest first, so that an interruption cannot make an old version current.
-  private Optional<FileVersion> purge(List<FileVersion> found, DeleteTarget target)
-      throws IOException {
+  private Optional<FileVersion> purge(
+      List<FileVersion> found, DeleteTarget target, boolean bypassGovernance) throws IOException {
     if (!found.isEmpty()) {
       target.requireMatch(found.getFirst());
     }
     for (var file : found.reversed()) {
-      files.purge(file.id());
+      Code.ACCESS_DENIED.ifRefused(() -> purge(file, bypassGovernance));
     }
     return found.stream().findFirst();
+  }
+
+  /// Some clients always ask to bypass. That is audited and needs protocol 1.2, so it is passed on
+  /// only for a version with a retention.
+  private void purge(FileVersion file, boolean bypassGovernance) throws IOException {
+    if (bypassGovernance && S3ObjectMetadata.retention(file.metadata()).isPresent()) {
+      files.apply(new ClusterFileChange.PurgeBypassingGovernance(file.id()));
+    } else {
+      files.purge(file.id());
+    }
   }
 
   private static XmlBuilder entry(String element, DeleteTarget target) {

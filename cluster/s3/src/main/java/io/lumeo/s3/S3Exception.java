@@ -19,6 +19,7 @@ public final class S3Exception extends IOException {
     AUTHORIZATION_HEADER_MALFORMED(400, "AuthorizationHeaderMalformed"),
     AUTHORIZATION_QUERY_MALFORMED(400, "AuthorizationQueryParametersError"),
     BAD_DIGEST(400, "BadDigest"),
+    BUCKET_ALREADY_OWNED_BY_YOU(409, "BucketAlreadyOwnedByYou"),
     BUCKET_NOT_EMPTY(409, "BucketNotEmpty"),
     CONTENT_SHA256_MISMATCH(400, "XAmzContentSHA256Mismatch"),
     ENTITY_TOO_LARGE(400, "EntityTooLarge"),
@@ -29,11 +30,15 @@ public final class S3Exception extends IOException {
     INVALID_ACCESS_KEY_ID(403, "InvalidAccessKeyId"),
     INVALID_ARGUMENT(400, "InvalidArgument"),
     INVALID_BUCKET_NAME(400, "InvalidBucketName"),
+    INVALID_BUCKET_STATE(409, "InvalidBucketState"),
     INVALID_DIGEST(400, "InvalidDigest"),
     INVALID_PART(400, "InvalidPart"),
     INVALID_PART_ORDER(400, "InvalidPartOrder"),
     INVALID_RANGE(416, "InvalidRange"),
     INVALID_REQUEST(400, "InvalidRequest"),
+    INVALID_RETENTION_PERIOD(400, "InvalidRetentionPeriod"),
+    INVALID_STORAGE_CLASS(400, "InvalidStorageClass"),
+    INVALID_TAG(400, "InvalidTag"),
     INVALID_URI(400, "InvalidURI"),
     KEY_TOO_LONG(400, "KeyTooLongError"),
     MALFORMED_XML(400, "MalformedXML"),
@@ -42,9 +47,12 @@ public final class S3Exception extends IOException {
     MISSING_CONTENT_LENGTH(411, "MissingContentLength"),
     NO_SUCH_BUCKET(404, "NoSuchBucket"),
     NO_SUCH_KEY(404, "NoSuchKey"),
+    NO_SUCH_LIFECYCLE_CONFIGURATION(404, "NoSuchLifecycleConfiguration"),
+    NO_SUCH_OBJECT_LOCK_CONFIGURATION(404, "NoSuchObjectLockConfiguration"),
     NO_SUCH_UPLOAD(404, "NoSuchUpload"),
     NO_SUCH_VERSION(404, "NoSuchVersion"),
     NOT_IMPLEMENTED(501, "NotImplemented"),
+    OBJECT_LOCK_CONFIGURATION_NOT_FOUND(404, "ObjectLockConfigurationNotFoundError"),
     OPERATION_ABORTED(409, "OperationAborted"),
     PRECONDITION_FAILED(412, "PreconditionFailed"),
     REQUEST_TIME_TOO_SKEWED(403, "RequestTimeTooSkewed"),
@@ -63,6 +71,21 @@ public final class S3Exception extends IOException {
     public S3Exception exception(String message) {
       return new S3Exception(this, message, Map.of());
     }
+
+    /// Runs a change, and reports it with this code if a safety check of the masters refuses it.
+    void ifRefused(ClusterChange change) throws IOException {
+      try {
+        change.run();
+      } catch (ClusterException e) {
+        throw e.code() == ClusterException.Code.REFUSED
+            ? exception(String.valueOf(e.getMessage()))
+            : e;
+      }
+    }
+  }
+
+  interface ClusterChange {
+    void run() throws IOException;
   }
 
   private final Code code;

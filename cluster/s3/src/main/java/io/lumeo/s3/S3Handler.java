@@ -133,6 +133,8 @@ final class S3Handler implements HttpServer.Handler {
         List.of(
             S3PropertyKeys.KEY + keyId,
             S3PropertyKeys.BUCKET + bucket,
-            S3PropertyKeys.VERSIONING + bucket));
+            S3PropertyKeys.VERSIONING + bucket,
+            S3PropertyKeys.OBJECT_LOCK + bucket,
+            S3PropertyKeys.LIFECYCLE + bucket));
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.VersionedFileStore;
 import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.checksum.ChecksumAlgorithm;
@@ -18,12 +19,17 @@ final class S3ObjectOperations {
   private final VersionedFileStore files;
   private final BucketManager buckets;
   private final ObjectVersionResolver versions;
+  private final ObjectLockOperations locks;
 
   S3ObjectOperations(
-      VersionedFileStore files, BucketManager buckets, ObjectVersionResolver versions) {
+      VersionedFileStore files,
+      BucketManager buckets,
+      ObjectVersionResolver versions,
+      ObjectLockOperations locks) {
     this.files = files;
     this.buckets = buckets;
     this.versions = versions;
+    this.locks = locks;
   }
 
   S3Response put(S3RequestContext call) throws IOException {
@@ -36,20 +42,24 @@ final class S3ObjectOperations {
     body.requireFramed();
     buckets.requireAndRegister(call.bucket());
     metadata.putAll(versions.beginWrite(call.bucket(), path));
+    metadata.putAll(locks.fromRequest(call));
+    var lifecycle = buckets.lifecycle(call.bucket());
     var file = files.put(path, body, body.expectedBytes(), metadata, precondition);
     return S3Response.empty(200)
         .with("etag", ConditionalHeaders.quoted(file.etag()))
         .with(checksum(file))
+        .with(ObjectMetadataMapper.expiration(lifecycle, file))
         .with(versions.finishWrite(file));
   }
 
   /// `GET` and `HEAD`.
   S3Response get(S3RequestContext call) throws IOException {
-    return versions.resolveAndRun(() -> versions.target(call), file -> get(call.request(), file));
+    return versions.resolveAndRun(() -> versions.target(call), file -> get(call, file));
   }
 
-  private S3Response get(S3Request request, FileVersion file) throws IOException {
-    var headers = headers(request, file);
+  private S3Response get(S3RequestContext call, FileVersion file) throws IOException {
+    var request = call.request();
+    var headers = headers(call, file);
     var conditions = new ConditionalHeaders(request, "");
     conditions.requireMatch(file);
     if (conditions.isNotModified(file)) {
@@ -116,13 +126,9 @@ final class S3ObjectOperations {
       throws IOException {
     var request = call.request();
     var metadata =
-        switch (request.header("x-amz-metadata-directive").orElse("COPY")) {
-          case "COPY" -> null;
-          case "REPLACE" -> new HashMap<>(ObjectMetadataMapper.fromRequest(request));
-          default ->
-              throw Code.INVALID_ARGUMENT.exception(
-                  "the metadata directive must be COPY or REPLACE");
-        };
+        replaces(request, "x-amz-metadata-directive")
+            ? new HashMap<>(ObjectMetadataMapper.fromRequest(request))
+            : null;
     if (metadata != null) {
       ChecksumAlgorithm.ChecksumValue.find(source.metadata())
           .ifPresent(value -> metadata.put(value.algorithm().header(), value.text()));
@@ -133,8 +139,15 @@ final class S3ObjectOperations {
           "cannot copy an object to itself without replacing its metadata");
     }
     buckets.requireAndRegister(call.bucket());
-    var stored = new HashMap<>(metadata == null ? source.metadata() : metadata);
+    var stored =
+        S3ObjectMetadata.withTags(
+            metadata == null ? S3ObjectMetadata.withoutLock(source.metadata()) : metadata,
+            replaces(request, "x-amz-tagging-directive")
+                ? ObjectTaggingOperations.fromRequest(request)
+                : S3ObjectMetadata.tags(source.metadata()));
     stored.putAll(versions.beginWrite(call.bucket(), path));
+    stored.putAll(locks.fromRequest(call));
+    var lifecycle = buckets.lifecycle(call.bucket());
     var file =
         files.copy(
             source.id(), path, stored, ConditionalHeaders.writePrecondition(request, files, path));
@@ -144,7 +157,16 @@ final class S3ObjectOperations {
             .add("ETag", ConditionalHeaders.quoted(file.etag()));
     return S3Response.of(result)
         .with(versions.finishWrite(file))
+        .with(ObjectMetadataMapper.expiration(lifecycle, file))
         .with(versions.header("x-amz-copy-source-version-id", source));
+  }
+
+  private static boolean replaces(S3Request request, String directive) throws S3Exception {
+    return switch (request.header(directive).orElse("COPY")) {
+      case "COPY" -> false;
+      case "REPLACE" -> true;
+      default -> throw Code.INVALID_ARGUMENT.exception(directive + " must be COPY or REPLACE");
+    };
   }
 
   S3Response acl(S3RequestContext call) throws IOException {
@@ -152,22 +174,18 @@ final class S3ObjectOperations {
     return BucketOperations.privateAcl();
   }
 
-  /// Returns an empty tag set; clients request tags before they copy.
-  S3Response tags(S3RequestContext call) throws IOException {
-    versions.target(call);
-    return S3Response.of(XmlBuilder.result("Tagging").add(new XmlBuilder("TagSet")));
-  }
-
-  private Map<String, String> headers(S3Request request, FileVersion file) throws IOException {
+  private Map<String, String> headers(S3RequestContext call, FileVersion file) throws IOException {
     var headers = new HashMap<>(ObjectMetadataMapper.toHeaders(file.metadata()));
     for (var name : ObjectMetadataMapper.STANDARD_HEADERS) {
-      request
+      call.request()
           .parameter("response-" + name)
           .ifPresent(value -> headers.put(name, ObjectMetadataMapper.printable(value)));
     }
     headers.put("etag", ConditionalHeaders.quoted(file.etag()));
     headers.put("last-modified", HttpDate.format(file.modifiedAt()));
     headers.put("accept-ranges", "bytes");
+    headers.putAll(locks.headers(call.bucket(), file));
+    headers.putAll(ObjectMetadataMapper.expiration(buckets.lifecycle(call.bucket()), file));
     headers.putAll(versions.header(ObjectVersionResolver.HEADER, file));
     return headers;
   }

@@ -40,6 +40,10 @@ public record S3Request(
     return Optional.ofNullable(headers.get(name));
   }
 
+  boolean isTrue(String header) {
+    return Boolean.parseBoolean(headers.get(header));
+  }
+
   public Optional<String> parameter(String name) {
     return Optional.ofNullable(query.get(name));
   }

@@ -7,6 +7,7 @@ import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKey;
+import java.io.IOException;
 
 /// An authenticated S3 request with its caller, target and payload.
 ///
@@ -42,6 +43,17 @@ record S3RequestContext(
   /// Authorizes an operation that is also allowed for keys restricted to a prefix of the bucket.
   void requireBucketAccess(UserRole role) throws S3Exception {
     require(role, caller.canAccessBucket(bucket));
+  }
+
+  /// Whether the request asks to bypass governance retention, and its key is allowed to.
+  boolean bypassesGovernance() {
+    return request.isTrue("x-amz-bypass-governance-retention")
+        && caller.role().includes(UserRole.ADMINISTRATOR);
+  }
+
+  /// Verifies and parses an XML body.
+  XmlElement xmlBody(String root) throws IOException {
+    return XmlElement.parse(payload.enableChecksum(null, _ -> {}), root);
   }
 
   /// Converts a file path in this bucket to an object key.

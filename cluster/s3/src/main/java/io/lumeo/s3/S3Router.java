@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Dispatches requests to S3 operations. Unsupported features are rejected, never ignored: a `PUT`
-/// of a retention setting must not overwrite the object, and a request for encryption must not
-/// appear to succeed.
+/// of an ACL must not overwrite the object, and a request for encryption must not appear to
+/// succeed.
 final class S3Router {
   /// Query parameters that do not select an operation.
   private static final Pattern ARGUMENT =
@@ -23,7 +23,7 @@ final class S3Router {
 
   private static final Pattern UNSUPPORTED_HEADER =
       Pattern.compile(
-          "x-amz-((copy-source-)?server-side-encryption.*|object-lock-.*|grant-.*|tagging"
+          "x-amz-((copy-source-)?server-side-encryption.*|grant-.*|object-lock-event-hold.*"
               + "|website-redirect-location|write-offset-bytes|rename-source|if-match-.*"
               + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
 
@@ -31,27 +31,31 @@ final class S3Router {
   private static final Set<String> DELETE_CONDITION_HEADERS =
       Set.of("x-amz-if-match-size", "x-amz-if-match-last-modified-time");
 
-  /// Headers that are accepted only with values that match the default behavior.
+  /// Headers that are accepted only with certain values.
   private static final Map<String, Set<String>> ALLOWED_HEADER_VALUES =
       Map.of(
           "x-amz-acl", Set.of("private", "bucket-owner-full-control"),
           "x-amz-storage-class", Set.of("STANDARD"),
-          "x-amz-bucket-object-lock-enabled", Set.of("false", "False"));
+          "x-amz-bucket-object-lock-enabled", Set.of("false", "False", "true", "True"));
 
   private final BucketOperations buckets;
   private final S3ListOperations listings;
   private final S3ObjectOperations objects;
   private final S3DeleteOperations deletions;
   private final MultipartOperations uploads;
+  private final ObjectLockOperations locks;
+  private final ObjectTaggingOperations tags;
 
   S3Router(VersionedFileStore files, InstantSource clock) {
     var all = new BucketManager(files, clock);
     var versions = new ObjectVersionResolver(files, all);
     buckets = new BucketOperations(all);
     listings = new S3ListOperations(files, all);
-    objects = new S3ObjectOperations(files, all, versions);
+    locks = new ObjectLockOperations(files, all, versions, clock);
+    tags = new ObjectTaggingOperations(files, versions);
+    objects = new S3ObjectOperations(files, all, versions, locks);
     deletions = new S3DeleteOperations(files, all, versions);
-    uploads = new MultipartOperations(files, all, versions);
+    uploads = new MultipartOperations(files, all, versions, locks);
   }
 
   S3Response dispatch(S3RequestContext call) throws IOException {
@@ -81,6 +85,11 @@ final class S3Router {
       case "GET ?acl" -> buckets.acl(call);
       case "GET ?versioning" -> buckets.versioning(call);
       case "PUT ?versioning" -> buckets.setVersioning(call);
+      case "GET ?object-lock" -> locks.config(call);
+      case "PUT ?object-lock" -> locks.configure(call);
+      case "GET ?lifecycle" -> buckets.lifecycle(call);
+      case "PUT ?lifecycle" -> buckets.setLifecycle(call);
+      case "DELETE ?lifecycle" -> buckets.deleteLifecycle(call);
       case "GET" -> listings.listObjects(call);
       case "GET ?versions" -> listings.listVersions(call);
       case "GET ?uploads" -> uploads.list(call);
@@ -95,7 +104,13 @@ final class S3Router {
       case "PUT" -> isCopy ? objects.copy(call) : objects.put(call);
       case "GET", "HEAD", "GET ?partNumber", "HEAD ?partNumber" -> objects.get(call);
       case "GET ?acl" -> objects.acl(call);
-      case "GET ?tagging" -> objects.tags(call);
+      case "GET ?tagging" -> tags.get(call);
+      case "PUT ?tagging" -> tags.put(call);
+      case "DELETE ?tagging" -> tags.delete(call);
+      case "GET ?retention" -> locks.retention(call);
+      case "PUT ?retention" -> locks.setRetention(call);
+      case "GET ?legal-hold" -> locks.legalHold(call);
+      case "PUT ?legal-hold" -> locks.setLegalHold(call);
       case "DELETE" -> deletions.deleteObject(call);
       case "POST ?uploads" -> uploads.initiate(call);
       case "PUT ?partNumber ?uploadId" -> isCopy ? uploads.copyPart(call) : uploads.putPart(call);

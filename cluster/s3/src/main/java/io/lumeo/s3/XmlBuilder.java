@@ -49,6 +49,15 @@ final class XmlBuilder {
     return this;
   }
 
+  /// Adds a number unless it is 0.
+  XmlBuilder addPositive(String child, int value) {
+    return value == 0 ? this : add(child, value);
+  }
+
+  XmlBuilder addUnlessEmpty(XmlBuilder child) {
+    return child.content.isEmpty() ? this : add(child);
+  }
+
   byte[] toBytes() {
     return appendTo(new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
         .toString()

@@ -51,6 +51,43 @@ record XmlElement(String name, String text, List<XmlElement> children) {
     return all(child).stream().findFirst().orElseThrow(() -> malformed(child + " is missing"));
   }
 
+  boolean has(String child) {
+    return !all(child).isEmpty();
+  }
+
+  /// Returns an optional child, or an element without content.
+  ///
+  /// @throws S3Exception if the child occurs more than once
+  XmlElement childOrEmpty(String child) throws S3Exception {
+    var found = all(child);
+    if (found.size() > 1) {
+      throw malformed(child + " occurs more than once");
+    }
+    return found.isEmpty() ? new XmlElement(child, "", List.of()) : found.getFirst();
+  }
+
+  /// Returns the value of an optional child, or 0.
+  ///
+  /// @param error the code for a value that is not between 1 and `max`
+  int positiveInt(String child, int max, Code error) throws S3Exception {
+    var digits = childOrEmpty(child).text();
+    int value = digits.matches("\\d{1,9}") ? Integer.parseInt(digits) : 0;
+    if (has(child) && (value < 1 || value > max)) {
+      throw error.exception("%s must be between 1 and %d".formatted(child, max));
+    }
+    return value;
+  }
+
+  /// Returns this element after checking that it has no other children.
+  XmlElement allowOnly(String... names) throws S3Exception {
+    for (var child : children) {
+      if (!List.of(names).contains(child.name)) {
+        throw malformed("unexpected " + child.name);
+      }
+    }
+    return this;
+  }
+
   static S3Exception malformed(String reason) {
     return Code.MALFORMED_XML.exception("invalid XML in request: " + reason);
   }

@@ -57,7 +57,7 @@ class S3ClientsIT {
     cluster.lumeo("access-key revoke old --yes").expectSuccess();
     var keys =
         Map.of(
-            "OPERATOR", cluster.key("host1 --for shared/host1/ --for own"),
+            "OPERATOR", cluster.key("host1 --for shared/host1/ --for own --for locked"),
             "VIEWER", cluster.key("reader --role viewer"),
             "EXPIRED", cluster.key("brief --valid-for 1s"),
             "REVOKED", revoked,

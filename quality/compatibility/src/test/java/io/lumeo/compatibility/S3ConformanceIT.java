@@ -2,6 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.network.ClusterAdminClient;
+import io.lumeo.cluster.protocol.ClusterFileRequest;
 import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
@@ -10,10 +12,14 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
@@ -25,13 +31,25 @@ import org.w3c.dom.Element;
 /// expected outcomes, with a reason for each test that does not pass.
 ///
 /// `-Donly=EXPRESSION` selects tests like pytest's `-k`. Tracebacks are written to
-/// `target/s3-tests.xml`.
+/// `target/s3-tests*.xml`.
 @Tag("s3")
 @Tag("docs")
 class S3ConformanceIT {
+  private static final System.Logger LOG = System.getLogger(S3ConformanceIT.class.getName());
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
   private static final Path EXPECTED =
       ROOT.resolve("quality/compatibility/src/test/resources/io/lumeo/compatibility/s3-tests.txt");
+
+  /// The tests that wait for lifecycle rules. The others need a correct clock.
+  private static final String WAITING =
+      "(expiration and (lifecycle or delete_marker) and not expiration_header)";
+
+  /// How long these tests wait for each day.
+  private static final Duration LIFECYCLE_INTERVAL = Duration.ofSeconds(6);
+
+  /// The real length of a day while they run. It is shorter than they assume, because expiry is
+  /// rounded up to midnight.
+  private static final Duration FAST_DAY = LIFECYCLE_INTERVAL.multipliedBy(7).dividedBy(8);
 
   /// Tests with the same outcome and reason.
   ///
@@ -44,7 +62,7 @@ class S3ConformanceIT {
   @Nightly
   void eachTestEndsAsIsListed(@TempDir Path directory) throws Exception {
     var only = System.getProperty("only", "");
-    var ended = read(run(directory, only));
+    var ended = run(directory, only.isEmpty() ? "" : " and (" + only + ")");
 
     var expected = new TreeMap<String, String>();
     groups().forEach(group -> group.tests().forEach(test -> expected.put(test, group.outcome())));
@@ -81,25 +99,53 @@ class S3ConformanceIT {
     }
   }
 
-  private static Path run(Path directory, String only) throws IOException {
-    var home = S3Cluster.fetched("s3-tests");
-    var report = Files.createDirectories(Path.of("target")).resolve("s3-tests.xml");
-    Files.deleteIfExists(report);
-    try (var cluster = S3Cluster.start(directory)) {
+  private static Map<String, Ended> run(Path directory, String andSelected) throws Exception {
+    var ended = new TreeMap<String, Ended>();
+    try (var cluster = S3Cluster.start(directory);
+        var admin = ClusterAdminClient.open(cluster.nodes().credentials());
+        var collector = Executors.newSingleThreadScheduledExecutor()) {
       var settings = Files.writeString(directory.resolve("s3tests.conf"), settings(cluster));
-      // Pytest's own tracebacks would reparse the suite's 20,000 lines on each failure. SDK retries
-      // are disabled so that they cannot hide server errors.
-      var result =
-          ExternalTool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
-              .within(TestTimeouts.LONG_JOB)
-              .with("PYTHONPATH", home.resolve("python").toString())
-              .with("S3TEST_CONF", settings.toString())
-              .with("AWS_MAX_ATTEMPTS", "1")
-              .with("AWS_EC2_METADATA_DISABLED", "true")
-              .with("no_proxy", "*")
-              .run("--junitxml", report, "-k", only, home.resolve("suite/s3tests/functional"));
-      assertThat(report).as(result.stderr()).exists();
+      ended.putAll(read(pytest(settings, "not " + WAITING + andSelected, "s3-tests.xml")));
+
+      var start = Instant.now();
+      long speed = Duration.ofDays(1).dividedBy(FAST_DAY);
+      cluster
+          .nodes()
+          .setWallClock(
+              () -> start.plus(Duration.between(start, Instant.now()).multipliedBy(speed)));
+      var _ = collector.scheduleWithFixedDelay(() -> collect(admin), 0, 100, TimeUnit.MILLISECONDS);
+      ended.putAll(read(pytest(settings, WAITING + andSelected, "s3-tests-lifecycle.xml")));
     }
+    assertThat(ended).isNotEmpty();
+    return ended;
+  }
+
+  /// The masters would apply the rules only once a minute.
+  private static void collect(ClusterAdminClient admin) {
+    try {
+      admin.call(new ClusterFileRequest.Collect());
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "garbage collection failed", e);
+    }
+  }
+
+  private static Path pytest(Path settings, String selection, String reportName)
+      throws IOException {
+    var home = S3Cluster.fetched("s3-tests");
+    var report = Files.createDirectories(Path.of("target")).resolve(reportName);
+    Files.deleteIfExists(report);
+    // Pytest's own tracebacks would reparse the suite's 20,000 lines on each failure. SDK retries
+    // are disabled so that they cannot hide server errors.
+    var result =
+        ExternalTool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
+            .within(TestTimeouts.LONG_JOB)
+            .with("PYTHONPATH", home.resolve("python").toString())
+            .with("S3TEST_CONF", settings.toString())
+            .with("AWS_MAX_ATTEMPTS", "1")
+            .with("AWS_EC2_METADATA_DISABLED", "true")
+            .with("no_proxy", "*")
+            .run("--junitxml", report, "-k", selection, home.resolve("suite/s3tests/functional"));
+    assertThat(report).as(result.stderr()).exists();
     return report;
   }
 
@@ -111,6 +157,7 @@ class S3ConformanceIT {
             "[DEFAULT]\nhost=%s\nport=%d\nis_secure=False\ntenant=other\nemail=nobody@example.org\n"
                 .formatted(address.getHost(), address.getPort()));
     settings.append(user("s3 main", "lumeo", cluster.key("main --role administrator")));
+    settings.append("lc_debug_interval=%d\n".formatted(LIFECYCLE_INTERVAL.toSeconds()));
     var other = cluster.key("other --for other");
     for (var section : List.of("s3 alt", "s3 tenant", "iam", "iam root", "iam alt root")) {
       settings.append(user(section, "other", other));
@@ -136,7 +183,6 @@ class S3ConformanceIT {
       // A failed test appears twice if its cleanup also fails.
       ended.putIfAbsent(name, endOf(test));
     }
-    assertThat(ended).isNotEmpty();
     return ended;
   }
 

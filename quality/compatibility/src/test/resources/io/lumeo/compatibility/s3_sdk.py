@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import datetime
 import hashlib
 import http.client
 import io
@@ -142,7 +143,7 @@ class S3(unittest.TestCase):
         self.refused("BadDigest", s3.put_object, **at, ContentMD5=base(bytes(16)))
         self.refused("BadDigest", s3.put_object, **at, ChecksumSHA256=base(bytes(32)))
         self.refused("NotImplemented", s3.put_object, **at, ServerSideEncryption="AES256")
-        self.refused("NotImplemented", s3.put_object_legal_hold,
+        self.refused("InvalidRequest", s3.put_object_legal_hold,
                      Bucket="proved", Key="k", LegalHold={"Status": "ON"})
         headers = signed("/proved/k", b"bytes")
         self.assertIn(b"SHA256Mismatch", send("PUT", "/proved/k", b"other", headers)[1])
@@ -260,6 +261,66 @@ class S3(unittest.TestCase):
         s3.delete_object(**at, VersionId=marker)
         self.assertEqual(b"2", read("own", "k"))
 
+    def test_an_operator_can_only_add_protection(self):
+        def retention(mode, days):
+            return {"Mode": mode, "RetainUntilDate": now + datetime.timedelta(days=days)}
+
+        now = datetime.datetime.now(datetime.timezone.utc)
+        bucket = {"Bucket": "locked"}
+        at = {**bucket, "Key": "k"}
+        bypass = {"BypassGovernanceRetention": True}
+        config = {"ObjectLockEnabled": "Enabled",
+                  "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 2}}}
+        rules = {"Rules": [{"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]}
+        self.refused("AccessDenied", operator.create_bucket, **bucket,
+                     ObjectLockEnabledForBucket=True)
+        s3.create_bucket(**bucket, ObjectLockEnabledForBucket=True)
+        s3.put_object_lock_configuration(**bucket, ObjectLockConfiguration=config)
+        old = {**at, "VersionId": operator.put_object(**at, Body=b"backup")["VersionId"]}
+        self.assertEqual("GOVERNANCE", tls.head_object(**at)["ObjectLockMode"])
+        operator.put_object_retention(**at, Retention=retention("GOVERNANCE", 3))
+        operator.put_object_legal_hold(**at, LegalHold={"Status": "ON"})
+        operator.delete_object(**at)
+
+        for call, arguments in [
+            (operator.delete_object, {**old, **bypass}),
+            (operator.put_object_retention, {**old, **bypass, "Retention": {}}),
+            (operator.put_object_retention,
+             {**old, **bypass, "Retention": retention("GOVERNANCE", 1)}),
+            (operator.put_object_legal_hold, {**old, "LegalHold": {"Status": "OFF"}}),
+            (operator.put_object_tagging, {**old, "Tagging": {"TagSet": []}}),
+            (operator.put_object_lock_configuration, {**bucket, "ObjectLockConfiguration": config}),
+            (operator.put_bucket_lifecycle_configuration,
+             {**bucket, "LifecycleConfiguration": rules}),
+            (operator.delete_bucket_lifecycle, bucket),
+            (operator.put_bucket_versioning,
+             {**bucket, "VersioningConfiguration": {"Status": "Suspended"}}),
+            (s3.delete_object, {**old, **bypass}),
+        ]:
+            self.refused("AccessDenied", call, **arguments)
+        self.refused("BucketNotEmpty", s3.delete_bucket, **bucket)
+        self.assertEqual(b"backup", read("locked", "k", VersionId=old["VersionId"]))
+
+        s3.put_object_legal_hold(**old, LegalHold={"Status": "OFF"})
+        s3.put_object_retention(**old, **bypass, Retention={})
+        s3.delete_object(**old)
+
+    def test_a_copy_inherits_tags_but_no_lock(self):
+        def tags(key):
+            found = s3.get_object_tagging(Bucket="tagged", Key=key)["TagSet"]
+            return {tag["Key"]: tag["Value"] for tag in found}
+
+        s3.create_bucket(Bucket="tagged", ObjectLockEnabledForBucket=True)
+        s3.put_object(Bucket="tagged", Key="k", Tagging="a%20b=%C3%A4",
+                      ObjectLockLegalHoldStatus="ON")
+        copy = {"Bucket": "tagged", "CopySource": "tagged/k"}
+        s3.copy_object(**copy, Key="same", MetadataDirective="REPLACE", Tagging="ignored=1")
+        s3.copy_object(**copy, Key="other", TaggingDirective="REPLACE", Tagging="c=d")
+        self.assertEqual(({"a b": "\u00e4"}, {"c": "d"}), (tags("same"), tags("other")))
+        head = s3.head_object(Bucket="tagged", Key="other")
+        self.assertEqual({}, head["Metadata"])
+        self.assertNotIn("ObjectLockLegalHoldStatus", head)
+
     def test_a_key_stays_inside_its_limits(self):
         s3.create_bucket(Bucket="shared")
         theirs = {"Bucket": "shared", "Key": "host2/k"}
@@ -274,7 +335,7 @@ class S3(unittest.TestCase):
         many = operator.delete_objects(Bucket="shared", Delete={"Objects": [{"Key": "host2/k"}]})
         self.assertEqual("AccessDenied", many["Errors"][0]["Code"])
         self.assertLessEqual({each["Name"] for each in operator.list_buckets()["Buckets"]},
-                             {"shared", "own"})
+                             {"shared", "own", "locked"})
         viewer = client(key="VIEWER")
         self.refused("AccessDenied", viewer.delete_object, **theirs)
         self.assertEqual(b"theirs", viewer.get_object(**theirs)["Body"].read())

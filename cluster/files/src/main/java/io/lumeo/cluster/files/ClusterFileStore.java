@@ -380,6 +380,11 @@ public final class ClusterFileStore implements VersionedFileStore, Closeable {
   }
 
   @Override
+  public void apply(ClusterFileChange.S3Change change) throws IOException {
+    change(change);
+  }
+
+  @Override
   public Optional<String> property(String key) throws IOException {
     return Optional.ofNullable(call(new ClusterFileRequest.GetProperty(key)).value());
   }

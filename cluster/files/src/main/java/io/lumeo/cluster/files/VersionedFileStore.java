@@ -1,5 +1,6 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingPage;
 import io.lumeo.cluster.protocol.files.FileListingQuery;
@@ -103,7 +104,7 @@ public interface VersionedFileStore {
   /// Permanently removes a version or delete marker; the previous one may become the latest. A
   /// missing version is not an error.
   ///
-  /// @throws IOException if no leader responds
+  /// @throws IOException `REFUSED` if Object Lock protects the version, or if no leader responds
   void purge(long id) throws IOException;
 
   /// Restores a deleted file from the trash.
@@ -193,6 +194,11 @@ public interface VersionedFileStore {
   ///
   /// @throws IOException if the request is rejected or no leader responds
   void endVersioning(String bucket) throws IOException;
+
+  /// Changes Object Lock settings, tags or lifecycle rules.
+  ///
+  /// @throws IOException if the request is rejected or no leader responds
+  void apply(ClusterFileChange.S3Change change) throws IOException;
 
   // Properties: small records for file servers, such as buckets and access keys. A gateway may list
   // and set only bucket properties.

@@ -39,17 +39,21 @@ public final class ClusterMetadataCommandCodec {
     }
   }
 
-  /// The first version whose masters can read and enforce the command. No command has been added
-  /// since the first version; `LogFormatTest` fails if a later one is not distinguished here.
+  /// The first version whose masters can read and enforce the command. `LogFormatTest` fails if a
+  /// new command is not distinguished here.
   public static ProtocolVersion requiredVersion(ClusterMetadataCommand command) {
-    return restrictsVolume(command) ? new ProtocolVersion(1, 2) : ProtocolVersion.FIRST;
+    return requiresSecondVersion(command) ? new ProtocolVersion(1, 2) : ProtocolVersion.FIRST;
   }
 
-  private static boolean restrictsVolume(ClusterMetadataCommand command) {
-    return command instanceof ClusterMetadataCommand.Batch batch
-        ? batch.commands().stream().anyMatch(ClusterMetadataCommandCodec::restrictsVolume)
-        : command instanceof ClusterMetadataCommand.ChangeVolumes volumes
-            && volumes.change().restrictedVolumes().findAny().isPresent();
+  private static boolean requiresSecondVersion(ClusterMetadataCommand command) {
+    return switch (command) {
+      case ClusterMetadataCommand.Batch c ->
+          c.commands().stream().anyMatch(ClusterMetadataCommandCodec::requiresSecondVersion);
+      case ClusterMetadataCommand.ChangeVolumes c ->
+          c.change().restrictedVolumes().findAny().isPresent();
+      case ClusterMetadataCommand.ChangeFiles c -> c.change() instanceof ClusterFileChange.S3Change;
+      default -> false;
+    };
   }
 
   private static void write(BinaryEncoder out, ClusterMetadataCommand command) {

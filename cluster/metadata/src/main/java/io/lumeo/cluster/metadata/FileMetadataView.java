@@ -14,6 +14,7 @@ import io.lumeo.cluster.metadata.tables.ClusterMetadataTables;
 import io.lumeo.cluster.metadata.tables.ClusterVolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterFileRequest;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
 import io.lumeo.cluster.protocol.files.ClusterFileStats;
 import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FileListingPage;
@@ -22,6 +23,7 @@ import io.lumeo.cluster.protocol.files.FileSegment;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -52,12 +54,11 @@ public final class FileMetadataView {
       boolean full,
       Instant writtenAt) {}
 
-  /// The page that one [io.lumeo.cluster.protocol.files.ClusterFileChange.ExpireVersions] would
-  /// process.
+  /// The page that one [ClusterFileChange.ExpireVersions] would process.
   ///
-  /// @param due whether it would purge anything
+  /// @param changes the changes that would delete what has expired; empty if nothing has
   /// @param last the path after which the next page begins
-  public record ExpiryPage(boolean due, String last) {}
+  public record ExpiryPage(List<ClusterFileChange> changes, String last) {}
 
   private final ClusterMetadataTables tables;
   private final FileMetadataTables files;
@@ -240,20 +241,30 @@ public final class FileMetadataView {
     return new TreeSet<>(files.pendingUploads.keySet());
   }
 
+  /// Returns uploads that are idle, or that a lifecycle rule has expired.
   public List<Long> idleUploads(Instant now) {
     return files.uploads.values().stream()
-        .filter(row -> row.isIdle(now))
+        .filter(new FileVersionRetention(files, now)::isAbandoned)
         .map(row -> row.upload.id())
         .limit(PAGE_ROWS)
         .toList();
   }
 
-  /// Returns the next page to expire; empty if no path with old versions follows `after`.
+  /// Returns the next page to expire; empty if no path that can expire follows `after`.
   public Optional<ExpiryPage> expiry(String after, Instant now) {
-    var paths = FileVersionRetention.page(files, after);
-    boolean due =
-        paths.stream().anyMatch(path -> !FileVersionRetention.expired(files, path, now).isEmpty());
-    return paths.isEmpty() ? Optional.empty() : Optional.of(new ExpiryPage(due, paths.getLast()));
+    var retention = new FileVersionRetention(files, now);
+    var paths = retention.page(after);
+    var changes = new ArrayList<ClusterFileChange>();
+    if (paths.stream().anyMatch(path -> !retention.expired(path).isEmpty())) {
+      changes.add(new ClusterFileChange.ExpireVersions(after));
+    }
+    // Each needs its own command, whose index becomes the id of the delete marker.
+    paths.stream()
+        .filter(retention::hasCurrentExpired)
+        .forEach(path -> changes.add(new ClusterFileChange.ExpireObject(path)));
+    return paths.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new ExpiryPage(changes, paths.getLast()));
   }
 
   private ClusterFileRequest.SpanPage spanPage(long position, List<FileSpanRow> spans, int first) {

@@ -95,6 +95,7 @@ public final class MetadataMemoryEstimator {
           ClusterFileChange.BeginUpload _,
           ClusterFileChange.PutPart _ ->
           true;
+      case ClusterFileChange.SetObjectTags c -> !c.tags().isEmpty();
       case ClusterFileChange.SetProperty c ->
           c.expected() == null && c.key().startsWith(S3PropertyKeys.BUCKET);
       default -> false;

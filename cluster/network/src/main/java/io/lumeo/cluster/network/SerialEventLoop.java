@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -40,6 +41,7 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
   private final ExecutorService workers;
   private final ScheduledThreadPoolExecutor timers;
   private final LongSupplier clock;
+  private final InstantSource wallClock;
   private final Consumer<Throwable> onFatal;
   private volatile boolean stopped;
 
@@ -54,13 +56,16 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
   /// @param name the prefix of thread names
   /// @param onFatal called on an unexpected exception, after which no task runs
   public SerialEventLoop(String name, Consumer<Throwable> onFatal) {
-    this(name, System::nanoTime, onFatal);
+    this(name, System::nanoTime, InstantSource.system(), onFatal);
   }
 
-  /// Creates a loop with a custom clock for [#nanos] and timers.
+  /// Creates a loop with custom clocks.
   ///
-  /// @param clock in nanoseconds; may be slower than real time, but not faster
-  public SerialEventLoop(String name, LongSupplier clock, Consumer<Throwable> onFatal) {
+  /// @param clock for [#nanos] and timers; may be slower than real time, but not faster
+  /// @param wallClock for [#now]
+  public SerialEventLoop(
+      String name, LongSupplier clock, InstantSource wallClock, Consumer<Throwable> onFatal) {
+    this.wallClock = wallClock;
     this.clock = clock;
     this.onFatal = onFatal;
     // Tasks submitted after close are dropped, as if the process had exited.
@@ -88,7 +93,7 @@ public final class SerialEventLoop implements EventLoop, AutoCloseable {
 
   @Override
   public Instant now() {
-    return Instant.now();
+    return wallClock.instant();
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -52,7 +53,9 @@ class SerialEventLoopTest {
   @Test
   void aTimerWaitsForTheClockOfItsLoop() {
     var clock = new AtomicLong();
-    try (var slow = new SerialEventLoop("slow", clock::incrementAndGet, bug::complete)) {
+    try (var slow =
+        new SerialEventLoop(
+            "slow", clock::incrementAndGet, InstantSource.system(), bug::complete)) {
       var firedAt = new CompletableFuture<Long>();
 
       slow.schedule(Duration.ofNanos(20), () -> firedAt.complete(clock.get()));
@@ -106,7 +109,8 @@ class SerialEventLoopTest {
   @Test
   void timersRunInTheOrderOfTheirDeadlinesAlthoughALaterOneWasSetFirst() {
     var clock = new AtomicLong();
-    try (var manual = new SerialEventLoop("manual", clock::get, bug::complete)) {
+    try (var manual =
+        new SerialEventLoop("manual", clock::get, InstantSource.system(), bug::complete)) {
       var ran = new CopyOnWriteArrayList<String>();
       var last = new CompletableFuture<Boolean>();
       manual.schedule(Duration.ofDays(1), () -> ran.add("not due"));

@@ -121,6 +121,23 @@ record AuditLoggingService(
       case ClusterFileChange.Restore(var path) -> accessed(path, Map.of());
       case ClusterFileChange.BeginUpload it -> accessed(it.path(), Map.of());
       case ClusterFileChange.Purge(var id) -> accessed(pathOfVersion(id), Map.of("version", id));
+      case ClusterFileChange.ConfigureObjectLock(var bucket, var config) ->
+          audited(bucket, Map.of("config", config));
+      case ClusterFileChange.ConfigureLifecycle(var bucket, var config) ->
+          audited(bucket, Map.of("config", config));
+      case ClusterFileChange.PurgeBypassingGovernance(var id) ->
+          audited(pathOfVersion(id), Map.of("version", id));
+      case ClusterFileChange.SetLegalHold(var id, var on) ->
+          audited(pathOfVersion(id), Map.of("version", id, "on", on));
+      case ClusterFileChange.SetRetention it ->
+          Optional.of(
+              new AuditEvent(
+                  it.bypassGovernance() ? Kind.AUDIT : Kind.ACCESS,
+                  pathOfVersion(it.version()),
+                  Map.of("change", it)));
+      case ClusterFileChange.SetObjectTags(var id, _) ->
+          accessed(pathOfVersion(id), Map.of("version", id));
+      case ClusterFileChange.ExpireObject(var path) -> accessed(path, Map.of());
       case ClusterFileChange.CompleteUpload it ->
           accessed(pathOfUpload(it.upload()), Map.of("etag", it.etag()));
       case ClusterFileChange.AbortUpload it -> accessed(pathOfUpload(it.upload()), Map.of());

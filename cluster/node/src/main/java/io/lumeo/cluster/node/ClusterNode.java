@@ -47,6 +47,7 @@ public final class ClusterNode implements Closeable {
   private final Consumer<Throwable> onFatal;
   private final TestRpcInterceptor interceptor;
   private final LongSupplier clock;
+  private final InstantSource wallClock;
   private final RequestLog requests;
   private final Closer closer;
   private volatile NodeConfiguration configuration;
@@ -55,7 +56,9 @@ public final class ClusterNode implements Closeable {
       NodeConfiguration configuration,
       Consumer<Throwable> onFatal,
       TestRpcInterceptor interceptor,
-      LongSupplier clock) {
+      LongSupplier clock,
+      InstantSource wallClock) {
+    this.wallClock = wallClock;
     this.clock = clock;
     this.interceptor = interceptor;
     this.configuration = configuration;
@@ -96,16 +99,18 @@ public final class ClusterNode implements Closeable {
   /// @throws StorageException.Busy if its directory or a port is in use
   public static ClusterNode start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    return start(configuration, onFatal, TestRpcInterceptor.NONE, System::nanoTime);
+    return start(
+        configuration, onFatal, TestRpcInterceptor.NONE, System::nanoTime, InstantSource.system());
   }
 
   static ClusterNode start(
       NodeConfiguration configuration,
       Consumer<Throwable> onFatal,
       TestRpcInterceptor interceptor,
-      LongSupplier clock)
+      LongSupplier clock,
+      InstantSource wallClock)
       throws IOException {
-    var node = new ClusterNode(configuration, onFatal, interceptor, clock);
+    var node = new ClusterNode(configuration, onFatal, interceptor, clock, wallClock);
     try {
       node.start();
       return node;
@@ -226,7 +231,7 @@ public final class ClusterNode implements Closeable {
   }
 
   EventLoop openLoop() {
-    return register(new SerialEventLoop(configuration.id(), clock, onFatal));
+    return register(new SerialEventLoop(configuration.id(), clock, wallClock, onFatal));
   }
 
   /// Serves the cluster protocol and the REST API on the node's port.

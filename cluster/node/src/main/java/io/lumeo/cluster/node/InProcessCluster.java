@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Map;
@@ -32,6 +33,8 @@ public final class InProcessCluster implements Closeable {
   private final PauseExcludingClock clock = new PauseExcludingClock(System::nanoTime);
   private final Map<String, ClusterNode> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+
+  private volatile InstantSource wallClock = InstantSource.system();
 
   private InProcessCluster(LocalCluster layout, TestRpcInterceptor interceptor) {
     this.interceptor = interceptor;
@@ -97,6 +100,12 @@ public final class InProcessCluster implements Closeable {
     return Objects.requireNonNull(layout.nbdSockets().get("gateway-" + gateway));
   }
 
+  /// Replaces the wall clock of all nodes, by which versions and locks expire. Timeouts and S3
+  /// signatures are not affected.
+  public void setWallClock(InstantSource wallClock) {
+    this.wallClock = wallClock;
+  }
+
   /// Restarts a stopped node.
   ///
   /// @throws IOException if it fails to start
@@ -118,7 +127,8 @@ public final class InProcessCluster implements Closeable {
               running.remove(node.id()); // with its loop dead it cannot stop cleanly
             },
             interceptor,
-            clock));
+            clock,
+            () -> wallClock.instant()));
   }
 
   private static NodeConfiguration withMaxElectionTimeout(NodeConfiguration node) {

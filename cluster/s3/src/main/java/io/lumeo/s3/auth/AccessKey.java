@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// An S3 access key and its permissions, without the secret.
 ///
 /// @param role a viewer reads and lists; an operator also writes, deletes and creates buckets; an
-///   administrator also deletes buckets and versions, and enables or suspends versioning
+///   administrator also deletes buckets and versions, configures versioning, Object Lock and
+///   lifecycle rules, bypasses governance retention and releases legal holds
 /// @param prefixes the allowed path prefixes, each `BUCKET/` or longer; empty for all
 /// @param expiresAt null if the key never expires
 public record AccessKey(

@@ -86,10 +86,7 @@ final class FileGarbageCollector {
     if (page == null) {
       return ClusterFutures.done();
     }
-    var step =
-        page.due()
-            ? propose(new ClusterFileChange.ExpireVersions(after))
-            : term.sleep(Duration.ZERO);
+    var step = page.changes().isEmpty() ? term.sleep(Duration.ZERO) : proposeAll(page.changes());
     var rest = new CompletableFuture<Ack>();
     // Completes in a new task, because chaining thousands of pages could overflow the stack.
     term.onComplete(

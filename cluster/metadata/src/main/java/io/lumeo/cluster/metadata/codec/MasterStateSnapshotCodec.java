@@ -40,6 +40,10 @@ public final class MasterStateSnapshotCodec {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
 
+  /// The same layout, but with Object Lock or lifecycle rules. A master of protocol 1.1 would
+  /// ignore them, so it must not load such a snapshot.
+  private static final int BUCKET_CONFIG_FORMAT = 3;
+
   private MasterStateSnapshotCodec() {}
 
   /// Writes a snapshot.
@@ -86,7 +90,7 @@ public final class MasterStateSnapshotCodec {
     }
 
     void run() throws IOException {
-      out.text(MAGIC).number(FORMAT);
+      out.text(MAGIC).number(tables.files.hasBucketConfigs() ? BUCKET_CONFIG_FORMAT : FORMAT);
       out.number(tables.geometry.blockBytes()).number(tables.geometry.extentBlocks());
       out.number(tables.commandIndex).number(tables.lastPid).constant(tables.profile);
       out.flag(tables.repair.rebalancing()).number(tables.repair.bytesPerSecond());
@@ -214,12 +218,12 @@ public final class MasterStateSnapshotCodec {
     private void readHeader() throws ClusterException {
       BinaryDecoder.require(in.text().equals(MAGIC), "bad magic number");
       int format = in.integer();
-      if (format != FORMAT) {
+      if (format != FORMAT && format != BUCKET_CONFIG_FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             ("the master's metadata snapshot has format %d, but this release supports"
                     + " format %d; upgrade Lumeo")
-                .formatted(format, FORMAT));
+                .formatted(format, BUCKET_CONFIG_FORMAT));
       }
       var geometry = new ExtentGeometry(in.integer(), in.integer());
       if (!geometry.equals(tables.geometry)) {

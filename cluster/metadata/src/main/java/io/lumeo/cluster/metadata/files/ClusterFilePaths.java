@@ -26,6 +26,11 @@ public final class ClusterFilePaths {
     return compare(one, other) >= 0 ? one : other;
   }
 
+  /// Returns the name of a path's top-level directory; empty if it has none.
+  static String bucket(String path) {
+    return path.substring(0, Math.max(0, path.indexOf('/')));
+  }
+
   static String validate(String path) throws ClusterException {
     if (path.isEmpty() || utf8Length(path) > FileVersion.MAX_PATH_BYTES || path.indexOf(0) >= 0) {
       throw new ClusterException(

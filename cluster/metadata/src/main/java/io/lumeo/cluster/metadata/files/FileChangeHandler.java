@@ -11,14 +11,17 @@ import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
 import io.lumeo.cluster.protocol.files.FilePrecondition;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.MultipartUpload;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Validates and applies [ClusterFileChange]s. A rejected change has no effect.
 public final class FileChangeHandler {
@@ -31,6 +34,7 @@ public final class FileChangeHandler {
 
   private final FileMetadataTables files;
   private final FileSegmentChangeHandler segments;
+  private final ObjectLockPolicy locks;
   private final long limitBytes;
   private final Instant at;
 
@@ -40,6 +44,7 @@ public final class FileChangeHandler {
   private FileChangeHandler(ClusterMetadataTables tables, Instant at) {
     this.files = tables.files;
     this.segments = new FileSegmentChangeHandler(tables, at);
+    this.locks = new ObjectLockPolicy(files, at);
     this.limitBytes = tables.limits.fileBytes();
     this.at = at;
     this.id = tables.nextCommandIndex();
@@ -78,8 +83,7 @@ public final class FileChangeHandler {
       case ClusterFileChange.DiscardPendingUpload c -> discard(c.pendingUpload());
       case ClusterFileChange.Put c -> put(c);
       case ClusterFileChange.Copy c -> copy(c);
-      case ClusterFileChange.Purge c ->
-          Optional.ofNullable(files.versions.get(c.version())).ifPresent(files::remove);
+      case ClusterFileChange.Purge c -> purge(c.version(), false);
       case ClusterFileChange.ExpireVersions c -> expire(c.after());
       case ClusterFileChange.BeginUpload c -> beginUpload(c);
       case ClusterFileChange.PutPart c -> putPart(c);
@@ -88,8 +92,15 @@ public final class FileChangeHandler {
       case ClusterFileChange.SetRule c -> setRule(c.rule());
       case ClusterFileChange.RemoveRule c -> removeRule(c.prefix());
       case ClusterFileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
-      case ClusterFileChange.EndVersioning c -> endVersioning(directory(c.bucket()));
+      case ClusterFileChange.EndVersioning c -> endVersioning(c.bucket());
       case ClusterFileChange.SetProperty c -> setProperty(c);
+      case ClusterFileChange.ConfigureObjectLock c -> configureObjectLock(c);
+      case ClusterFileChange.SetRetention c -> setRetention(c);
+      case ClusterFileChange.SetLegalHold c -> setLegalHold(c);
+      case ClusterFileChange.PurgeBypassingGovernance c -> purge(c.version(), true);
+      case ClusterFileChange.SetObjectTags c -> setTags(c);
+      case ClusterFileChange.ConfigureLifecycle c -> configureLifecycle(c);
+      case ClusterFileChange.ExpireObject c -> expireObject(c.path());
       case ClusterFileChange.CreateSegment c -> segments.create(c.redundancy());
       case ClusterFileChange.SealSegment c -> segments.seal(c.segment());
       case ClusterFileChange.MoveSpan c -> segments.move(c);
@@ -148,31 +159,40 @@ public final class FileChangeHandler {
   // Files
 
   private void put(ClusterFileChange.Put change) throws ClusterException {
-    var packed =
-        FileVersionRow.pack(change.content().etag(), ClusterFilePaths.validate(change.metadata()));
+    var metadata = ClusterFilePaths.validate(change.metadata());
     var spans = spans(change.content());
-    publish(change.path(), change.precondition(), packed, spans);
+    publish(change.path(), change.precondition(), change.content().etag(), metadata, spans);
     releaseContent(change.content(), spans);
   }
 
   private void copy(ClusterFileChange.Copy change) throws ClusterException {
-    var source = files.versions.get(change.source());
-    if (source == null || source.deleteMarker) {
-      throw FileVersion.notFound(change.source());
+    var source = version(change.source());
+    var given = change.metadata();
+    var metadata = given == null ? source.metadata() : ClusterFilePaths.validate(given);
+    if (locks.isEnabled(source.path) && !locks.isEnabled(change.path())) {
+      metadata = S3ObjectMetadata.withoutLock(metadata);
     }
-    var metadata = change.metadata();
-    var packed =
-        metadata == null
-            ? source.packed
-            : FileVersionRow.pack(source.etag(), ClusterFilePaths.validate(metadata));
-    publish(change.path(), change.precondition(), packed, source.spans);
+    publish(change.path(), change.precondition(), source.etag(), metadata, source.spans);
+  }
+
+  private FileVersionRow version(long version) throws ClusterException {
+    var row = files.versions.get(version);
+    if (row == null || row.deleteMarker) {
+      throw FileVersion.notFound(version);
+    }
+    return row;
   }
 
   private void publish(
-      String path, FilePrecondition precondition, byte[] packed, List<FileSpanRow> spans)
+      String path,
+      FilePrecondition precondition,
+      String etag,
+      SortedMap<String, String> metadata,
+      List<FileSpanRow> spans)
       throws ClusterException {
     requireMemory();
     checkPrecondition(precondition, ClusterFilePaths.validate(path));
+    var packed = FileVersionRow.pack(etag, locks.withDefaultRetention(path, metadata));
     var row = new FileVersionRow(id, path, at.toEpochMilli(), packed, spans, false);
     replace(row, files.rule(path).keepVersions());
   }
@@ -188,7 +208,7 @@ public final class FileChangeHandler {
     }
     if (row == null) {
       requireMemory();
-    } else if (keep.isZero() && !files.history.containsKey(path)) {
+    } else if (keep.isZero() && !files.history.containsKey(path) && !locks.isLocked(row)) {
       files.remove(row);
       return 0;
     }
@@ -202,9 +222,17 @@ public final class FileChangeHandler {
     if (replaced != null) {
       replaced.replacedMillis = row.modifiedMillis;
       replaced.deleted = row.deleteMarker;
-      if (keepReplaced.isZero() && !replaced.deleteMarker) {
+      if (keepReplaced.isZero() && !replaced.deleteMarker && !locks.isLocked(replaced)) {
         files.remove(replaced);
       }
+    }
+  }
+
+  private void purge(long version, boolean bypassGovernance) throws ClusterException {
+    var row = files.versions.get(version);
+    if (row != null) {
+      locks.requireRemovable(row, bypassGovernance);
+      files.remove(row);
     }
   }
 
@@ -223,8 +251,9 @@ public final class FileChangeHandler {
   }
 
   private void expire(String after) {
-    for (var path : FileVersionRetention.page(files, after)) {
-      FileVersionRetention.expired(files, path, at).forEach(files::remove);
+    var retention = new FileVersionRetention(files, at);
+    for (var path : retention.page(after)) {
+      retention.expired(path).forEach(files::remove);
     }
   }
 
@@ -306,14 +335,18 @@ public final class FileChangeHandler {
     }
     var metadata = new TreeMap<>(row.upload.metadata());
     metadata.putAll(change.extraMetadata());
-    var packed = FileVersionRow.pack(change.etag(), ClusterFilePaths.validate(metadata));
-    publish(row.upload.path(), change.precondition(), packed, spans);
+    publish(
+        row.upload.path(),
+        change.precondition(),
+        change.etag(),
+        ClusterFilePaths.validate(metadata),
+        spans);
     files.remove(row);
   }
 
   private void abortUpload(ClusterFileChange.AbortUpload change) throws ClusterException {
     var row = upload(change.upload());
-    if (!change.ifIdle() || row.isIdle(at)) {
+    if (!change.ifIdle() || new FileVersionRetention(files, at).isAbandoned(row)) {
       files.remove(row);
     }
   }
@@ -340,6 +373,9 @@ public final class FileChangeHandler {
                 .formatted(keep, DirectoryStorageRule.FOREVER.toDays()));
       }
     }
+    if (rule.keepVersions().isZero()) {
+      requireNoObjectLock(rule.prefix());
+    }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
       throw new ClusterException(
           Code.REFUSED,
@@ -349,7 +385,8 @@ public final class FileChangeHandler {
     files.rules.put(rule.prefix(), rule);
   }
 
-  private void removeRule(String prefix) {
+  private void removeRule(String prefix) throws ClusterException {
+    requireNoObjectLock(prefix);
     files.rules.remove(prefix);
     files.rules.putIfAbsent("", DirectoryStorageRule.DEFAULT);
   }
@@ -361,10 +398,12 @@ public final class FileChangeHandler {
     }
   }
 
-  private void endVersioning(String directory) {
-    if (versioned(directory, files.rule("")).equals(files.rules.get(directory))
-        && !files.hasVersions(directory)) {
-      removeRule(directory);
+  private void endVersioning(String bucket) throws ClusterException {
+    var directory = directory(bucket);
+    files.setProperty(S3PropertyKeys.LIFECYCLE + bucket, null);
+    if (!files.hasVersions(directory)) {
+      files.setProperty(S3PropertyKeys.OBJECT_LOCK + bucket, null);
+      files.rules.remove(directory, versioned(directory, files.rule("")));
     }
   }
 
@@ -385,14 +424,14 @@ public final class FileChangeHandler {
   private void setProperty(ClusterFileChange.SetProperty change) throws ClusterException {
     var key = ClusterFilePaths.validate(change.key());
     var value = change.value();
+    if (key.startsWith(S3PropertyKeys.OBJECT_LOCK) || key.startsWith(S3PropertyKeys.LIFECYCLE)) {
+      throw invalid("property %s cannot be set directly; use the S3 API".formatted(key));
+    }
+    if (key.startsWith(S3PropertyKeys.VERSIONING) && isSuspended(value)) {
+      requireNoObjectLock(key.substring(S3PropertyKeys.VERSIONING.length()) + "/");
+    }
     if (value != null) {
-      var expected = change.expected();
-      if (expected == null || value.length() > expected.length()) {
-        requireMemory();
-      }
-      if (ClusterFilePaths.utf8Length(value) > MAX_PROPERTY_BYTES) {
-        throw invalid("property %s must not exceed %d bytes".formatted(key, MAX_PROPERTY_BYTES));
-      }
+      requireSpace(key, change.expected(), value);
     }
     if (!Objects.equals(files.properties.get(key), change.expected())) {
       throw new ClusterException(
@@ -400,6 +439,91 @@ public final class FileChangeHandler {
           "property %s was modified concurrently; check it and try again".formatted(key));
     }
     files.setProperty(key, value);
+  }
+
+  private void requireSpace(String key, @Nullable String old, String value)
+      throws ClusterException {
+    if (old == null || value.length() > old.length()) {
+      requireMemory();
+    }
+    if (ClusterFilePaths.utf8Length(value) > MAX_PROPERTY_BYTES) {
+      throw invalid("property %s must not exceed %d bytes".formatted(key, MAX_PROPERTY_BYTES));
+    }
+  }
+
+  // Object Lock, tags and lifecycle rules
+
+  /// Gives the bucket a rule of its own, so that no change to another rule can end its versioning.
+  private void configureObjectLock(ClusterFileChange.ConfigureObjectLock change)
+      throws ClusterException {
+    var directory = directory(change.bucket());
+    var rule = files.rule(directory);
+    if (rule.keepVersions().isZero()
+        || isSuspended(files.properties.get(S3PropertyKeys.VERSIONING + change.bucket()))) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "Object Lock requires versioning; enable it for bucket '%s' first"
+              .formatted(change.bucket()));
+    }
+    setRule(
+        new DirectoryStorageRule(
+            directory, rule.keepVersions(), rule.keepTrash(), rule.redundancy()));
+    files.setProperty(
+        S3PropertyKeys.OBJECT_LOCK + change.bucket(), S3PropertyKeys.encode(change.config()));
+  }
+
+  /// Rejects a change that would end versioning if `prefix` is a bucket with Object Lock.
+  private void requireNoObjectLock(String prefix) throws ClusterException {
+    var bucket = ClusterFilePaths.bucket(prefix);
+    if (prefix.equals(bucket + "/") && locks.isEnabled(prefix)) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "bucket '%s' must keep versions because it has Object Lock".formatted(bucket));
+    }
+  }
+
+  /// @param history the value of a [S3PropertyKeys#VERSIONING] property
+  private static boolean isSuspended(@Nullable String history) {
+    return history != null && history.split(",", -1).length % 2 == 0;
+  }
+
+  /// The limits on metadata do not apply, so that a client cannot make a version unlockable.
+  private void setRetention(ClusterFileChange.SetRetention change) throws ClusterException {
+    var row = version(change.version());
+    locks.requireRetentionChange(row, change.retention(), change.bypassGovernance());
+    files.setMetadata(row, S3ObjectMetadata.withRetention(row.metadata(), change.retention()));
+  }
+
+  private void setLegalHold(ClusterFileChange.SetLegalHold change) throws ClusterException {
+    var row = version(change.version());
+    locks.requireEnabled(row);
+    files.setMetadata(row, S3ObjectMetadata.withLegalHold(row.metadata(), change.on()));
+  }
+
+  private void setTags(ClusterFileChange.SetObjectTags change) throws ClusterException {
+    var row = version(change.version());
+    var metadata = S3ObjectMetadata.withTags(row.metadata(), change.tags());
+    if (!change.tags().isEmpty()) {
+      requireMemory();
+      ClusterFilePaths.validate(metadata);
+    }
+    files.setMetadata(row, metadata);
+  }
+
+  private void configureLifecycle(ClusterFileChange.ConfigureLifecycle change)
+      throws ClusterException {
+    var key = S3PropertyKeys.LIFECYCLE + ClusterFilePaths.bucket(directory(change.bucket()));
+    var value = change.config().rules().isEmpty() ? null : S3PropertyKeys.encode(change.config());
+    if (value != null) {
+      requireSpace(key, files.properties.get(key), value);
+    }
+    files.setProperty(key, value);
+  }
+
+  private void expireObject(String path) throws ClusterException {
+    if (new FileVersionRetention(files, at).hasCurrentExpired(path)) {
+      delete(new ClusterFileChange.Delete(path, FilePrecondition.NONE));
+    }
   }
 
   private void requireMemory() throws ClusterException {

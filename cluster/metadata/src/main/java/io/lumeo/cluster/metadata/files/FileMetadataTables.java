@@ -125,6 +125,12 @@ public final class FileMetadataTables {
     release(row.spans);
   }
 
+  void setMetadata(FileVersionRow row, SortedMap<String, String> metadata) {
+    memoryBytes -= row.memoryBytes();
+    row.packed = FileVersionRow.pack(row.etag(), metadata);
+    memoryBytes += row.memoryBytes();
+  }
+
   private void setCurrent(FileVersionRow row) {
     current.put(row.path, row);
     fileBytes += row.sizeBytes;
@@ -170,7 +176,7 @@ public final class FileMetadataTables {
 
   /// Suspends all S3 access keys that are not already suspended.
   public void suspendKeys() {
-    new TreeMap<>(keys())
+    new TreeMap<>(properties(S3PropertyKeys.KEY))
         .forEach((key, value) -> {
           if (!value.startsWith(S3PropertyKeys.SUSPENDED)) {
             setProperty(key, S3PropertyKeys.SUSPENDED + value);
@@ -180,15 +186,20 @@ public final class FileMetadataTables {
 
   /// Returns the ids of the suspended access keys.
   public List<String> suspendedKeys() {
-    return keys().entrySet().stream()
+    return properties(S3PropertyKeys.KEY).entrySet().stream()
         .filter(key -> key.getValue().startsWith(S3PropertyKeys.SUSPENDED))
         .map(key -> key.getKey().substring(S3PropertyKeys.KEY.length()))
         .toList();
   }
 
-  private SortedMap<String, String> keys() {
-    return properties.subMap(
-        S3PropertyKeys.KEY, ClusterFilePaths.prefixUpperBound(S3PropertyKeys.KEY));
+  /// Whether a bucket has Object Lock or lifecycle rules.
+  public boolean hasBucketConfigs() {
+    return !properties(S3PropertyKeys.OBJECT_LOCK).isEmpty()
+        || !properties(S3PropertyKeys.LIFECYCLE).isEmpty();
+  }
+
+  SortedMap<String, String> properties(String prefix) {
+    return properties.subMap(prefix, ClusterFilePaths.prefixUpperBound(prefix));
   }
 
   private static long memoryBytes(String key, @Nullable String value) {

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// The stored form of a [FileVersion]. There can be millions, so the etag and metadata are kept
@@ -22,12 +23,14 @@ public final class FileVersionRow {
   public final long id;
   public final String path;
   public final long modifiedMillis;
-  public final byte[] packed;
   public final List<FileSpanRow> spans;
   final long sizeBytes;
   public final boolean deleteMarker;
 
   private final long[] positions;
+
+  /// The etag and metadata. Changed only by [FileMetadataTables#setMetadata].
+  public byte[] packed;
 
   /// The time at which this version was superseded.
   public long replacedMillis;
@@ -84,6 +87,10 @@ public final class FileVersionRow {
 
   long memoryBytes() {
     return 250L + 2L * path.length() + packed.length + 4L * spans.size();
+  }
+
+  SortedMap<String, String> metadata() {
+    return view(false).metadata();
   }
 
   public FileVersion view(boolean latest) {

@@ -31,7 +31,7 @@ public final class MultipartUploadRow {
     return new Key(upload.path(), upload.id());
   }
 
-  public boolean isIdle(Instant now) {
+  boolean isIdle(Instant now) {
     var since = now.minus(MultipartUpload.IDLE_TIMEOUT);
     return upload.begunAt().isBefore(since)
         && parts.values().stream().allMatch(row -> row.part().modifiedAt().isBefore(since));

@@ -52,6 +52,7 @@ public sealed interface ClusterFileChange {
   /// Deletes a file. Returns the id of the delete marker, or 0.
   record Delete(String path, FilePrecondition precondition) implements ClusterFileChange {}
 
+  /// Permanently removes a version. Fails with `REFUSED` if Object Lock protects it.
   record Purge(long version) implements ClusterFileChange {}
 
   /// Restores a deleted file. Returns the id of the restored version.
@@ -83,7 +84,8 @@ public sealed interface ClusterFileChange {
 
   /// Aborts an upload.
   ///
-  /// @param ifIdle abort only if no part has arrived for [MultipartUpload#IDLE_TIMEOUT]
+  /// @param ifIdle abort only if no part has arrived for [MultipartUpload#IDLE_TIMEOUT], or a
+  ///   lifecycle rule has expired the upload
   record AbortUpload(long upload, boolean ifIdle) implements ClusterFileChange {}
 
   // Rules and properties
@@ -98,12 +100,43 @@ public sealed interface ClusterFileChange {
   /// @param bucket the directory name, without a slash
   record EnableVersioning(String bucket) implements ClusterFileChange {}
 
-  /// Removes the rule of a top-level directory if it is exactly as [EnableVersioning] created it
-  /// and retains no versions.
+  /// Cleans up after a deleted bucket: removes its lifecycle rules and, if it has no versions, its
+  /// Object Lock configuration and a rule that is exactly as [EnableVersioning] created it.
   record EndVersioning(String bucket) implements ClusterFileChange {}
 
   record SetProperty(String key, @Nullable String expected, @Nullable String value)
       implements ClusterFileChange {}
+
+  // Object Lock, tags and lifecycle rules
+
+  /// A change that requires protocol 1.2. Older masters cannot enforce Object Lock or lifecycle
+  /// rules, which take effect only through these changes.
+  sealed interface S3Change extends ClusterFileChange {}
+
+  /// Enables Object Lock until the bucket is deleted, and sets the default retention. Fails with
+  /// `REFUSED` unless versioning is enabled, which it then remains.
+  record ConfigureObjectLock(String bucket, ObjectLockConfig config) implements S3Change {}
+
+  /// Sets the retention of a version. Fails with `REFUSED` if that would shorten an active
+  /// retention or change its mode.
+  ///
+  /// @param retention null to remove it
+  record SetRetention(long version, @Nullable ObjectRetention retention, boolean bypassGovernance)
+      implements S3Change {}
+
+  record SetLegalHold(long version, boolean on) implements S3Change {}
+
+  /// Like [Purge], but ignores a retention in governance mode.
+  record PurgeBypassingGovernance(long version) implements S3Change {}
+
+  /// Replaces all tags of a version.
+  record SetObjectTags(long version, SortedMap<String, String> tags) implements S3Change {}
+
+  /// Replaces all lifecycle rules of a bucket.
+  record ConfigureLifecycle(String bucket, LifecycleConfig config) implements S3Change {}
+
+  /// Deletes a file like [Delete] if a lifecycle rule has expired its current version.
+  record ExpireObject(String path) implements S3Change {}
 
   // Segments
 

@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import java.time.Instant;
 import java.util.SortedMap;
 
-/// An immutable version of a file, or a delete marker.
+/// A version of a file, or a delete marker. It is immutable, except for its [S3ObjectMetadata].
 ///
 /// @param id unique in the cluster; later versions have greater ids
 /// @param etag the hex MD5 of the content; for a multipart upload, the MD5 of the parts' MD5s, a

@@ -1,0 +1,122 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.ObjectLockConfig;
+import io.lumeo.cluster.protocol.files.ObjectRetention;
+import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
+import io.lumeo.cluster.protocol.files.S3PropertyKeys;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/// Decides what S3 Object Lock allows at one point in time. Every change that removes a version
+/// must consult it.
+final class ObjectLockPolicy {
+  private final FileMetadataTables files;
+  private final Instant now;
+
+  ObjectLockPolicy(FileMetadataTables files, Instant now) {
+    this.files = files;
+    this.now = now;
+  }
+
+  /// Whether a path is in a bucket with Object Lock.
+  boolean isEnabled(String path) {
+    return files.properties.containsKey(configKey(path));
+  }
+
+  /// Whether a legal hold or a retention protects a version.
+  boolean isLocked(FileVersionRow row) {
+    return protection(row, false).isPresent();
+  }
+
+  void requireRemovable(FileVersionRow row, boolean bypassGovernance) throws ClusterException {
+    var protection = protection(row, bypassGovernance);
+    if (protection.isPresent()) {
+      throw refused("delete", row, protection.get());
+    }
+  }
+
+  /// Adds the bucket's default retention to the metadata of a new version, unless it has its own.
+  SortedMap<String, String> withDefaultRetention(String path, SortedMap<String, String> metadata)
+      throws ClusterException {
+    var config = files.properties.get(configKey(path));
+    if (config == null) {
+      return metadata;
+    }
+    var retention =
+        activeRetention(metadata)
+            .or(() -> S3PropertyKeys.decode(config, ObjectLockConfig.class).defaultRetention(now))
+            .orElse(null);
+    requireWithinLimit(retention);
+    return S3ObjectMetadata.withRetention(metadata, retention);
+  }
+
+  /// An active retention can only be extended, unless it is bypassed.
+  void requireRetentionChange(
+      FileVersionRow row, @Nullable ObjectRetention wanted, boolean bypassGovernance)
+      throws ClusterException {
+    requireEnabled(row);
+    requireWithinLimit(wanted);
+    var old = bindingRetention(row.metadata(), bypassGovernance).orElse(null);
+    if (old != null
+        && (wanted == null
+            || wanted.mode() != old.mode()
+            || wanted.until().isBefore(old.until()))) {
+      throw refused("shorten the retention or change the mode of", row, describe(old));
+    }
+  }
+
+  void requireEnabled(FileVersionRow row) throws ClusterException {
+    if (!isEnabled(row.path)) {
+      throw new ClusterException(
+          Code.INVALID, "file %s is not in a bucket with Object Lock".formatted(row.path));
+    }
+  }
+
+  private Optional<String> protection(FileVersionRow row, boolean bypassGovernance) {
+    if (!isEnabled(row.path)) {
+      return Optional.empty();
+    }
+    var metadata = row.metadata();
+    return S3ObjectMetadata.hasLegalHold(metadata)
+        ? Optional.of("it is under a legal hold")
+        : bindingRetention(metadata, bypassGovernance).map(ObjectLockPolicy::describe);
+  }
+
+  private Optional<ObjectRetention> bindingRetention(
+      SortedMap<String, String> metadata, boolean bypassGovernance) {
+    return activeRetention(metadata)
+        .filter(it -> !bypassGovernance || it.mode() != ObjectRetention.Mode.GOVERNANCE);
+  }
+
+  private Optional<ObjectRetention> activeRetention(SortedMap<String, String> metadata) {
+    return S3ObjectMetadata.retention(metadata).filter(it -> it.isActive(now));
+  }
+
+  private void requireWithinLimit(@Nullable ObjectRetention retention) throws ClusterException {
+    var limit = now.atOffset(ZoneOffset.UTC).plusYears(ObjectRetention.MAX_YEARS).toInstant();
+    if (retention != null && retention.until().isAfter(limit)) {
+      throw new ClusterException(
+          Code.INVALID,
+          "a retention period must not exceed %d years".formatted(ObjectRetention.MAX_YEARS));
+    }
+  }
+
+  private static String configKey(String path) {
+    return S3PropertyKeys.OBJECT_LOCK + ClusterFilePaths.bucket(path);
+  }
+
+  private static String describe(ObjectRetention retention) {
+    return "Object Lock retains it in %s mode until %s"
+        .formatted(retention.mode(), retention.until());
+  }
+
+  private static ClusterException refused(String action, FileVersionRow row, String reason) {
+    return new ClusterException(
+        Code.REFUSED, "cannot %s version %d of %s: %s".formatted(action, row.id, row.path, reason));
+  }
+}

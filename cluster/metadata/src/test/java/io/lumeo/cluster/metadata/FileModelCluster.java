@@ -1,0 +1,72 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.cluster.protocol.files.ClusterFileChange;
+import io.lumeo.cluster.protocol.files.DirectoryStorageRule;
+import io.lumeo.cluster.protocol.files.FilePrecondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.RedundancyPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// A [ModelCluster] with a manual clock, for tests whose files have no data.
+final class FileModelCluster {
+  final ModelCluster cluster = ModelCluster.of(ExtentGeometry.STANDARD, 3, 100);
+  Instant now = Instant.parse("2030-01-01T12:00:00Z");
+
+  long put(String path) {
+    return put(path, Map.of());
+  }
+
+  long put(String path, Map<String, String> metadata) {
+    var content = new ClusterFileChange.UploadContent(0, 0, null, "");
+    return apply(
+        new ClusterFileChange.Put(path, content, new TreeMap<>(metadata), FilePrecondition.NONE));
+  }
+
+  long delete(String path) {
+    return apply(new ClusterFileChange.Delete(path, FilePrecondition.NONE));
+  }
+
+  /// Returns a change to a rule without a trash.
+  static ClusterFileChange setRule(String prefix, Duration keepVersions) {
+    return new ClusterFileChange.SetRule(
+        new DirectoryStorageRule(prefix, keepVersions, Duration.ZERO, RedundancyPolicy.DEFAULT));
+  }
+
+  /// Advances the clock, and proposes what the leader would.
+  void collectAfter(Duration time) {
+    now = now.plus(time);
+    for (var page = files().expiry("", now);
+        page.isPresent();
+        page = files().expiry(page.get().last(), now)) {
+      page.get().changes().forEach(this::apply);
+    }
+    files().idleUploads(now).forEach(id -> apply(new ClusterFileChange.AbortUpload(id, true)));
+  }
+
+  /// Returns the ids of all versions and delete markers.
+  List<Long> ids() {
+    return files().versions(0, Integer.MAX_VALUE).stream().map(FileVersion::id).toList();
+  }
+
+  Map<String, String> metadata(long version) {
+    return files().version(version).orElseThrow().metadata();
+  }
+
+  long apply(ClusterFileChange change) {
+    return cluster.apply(new ClusterMetadataCommand.ChangeFiles(0, change, now)).pid();
+  }
+
+  void assertRejected(Code code, ClusterFileChange change) {
+    cluster.assertRejected(code, new ClusterMetadataCommand.ChangeFiles(0, change, now));
+  }
+
+  FileMetadataView files() {
+    return cluster.state.files();
+  }
+}
