@@ -1,5 +1,7 @@
 package io.lumeo.s3;
 
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -20,11 +22,11 @@ public final class HttpDate {
     return FIXED.format(time);
   }
 
-  /// Parses an ISO 8601 time with an offset and a four-digit year; returns empty if it is invalid.
+  /// Parses an ISO 8601 time that the masters can store; returns empty if it is invalid.
   static Optional<Instant> parseIso(String text) {
     try {
-      return text.matches("\\d{4}-.*") ? Optional.of(Instant.parse(text)) : Optional.empty();
-    } catch (DateTimeParseException _) {
+      return Optional.of(JsonRecordMapper.parseInstant("date", text));
+    } catch (InvalidJsonException _) {
       return Optional.empty();
     }
   }

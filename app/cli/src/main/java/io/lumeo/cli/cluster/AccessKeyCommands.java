@@ -57,7 +57,8 @@ public final class AccessKeyCommands {
               description =
                   "Role of the key: 'viewer' can read; 'operator' (default) can also"
                       + " write, delete objects and create buckets; 'administrator' can also"
-                      + " delete buckets and versions, and enable versioning.")
+                      + " delete buckets and versions, enable versioning, and manage Object Lock"
+                      + " and lifecycle rules.")
           UserRole role,
       @Option(
               names = "--for",

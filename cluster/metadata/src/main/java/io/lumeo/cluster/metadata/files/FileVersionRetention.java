@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// Determines which versions, delete markers and uploads have expired at one point in time, under
@@ -108,7 +109,7 @@ public final class FileVersionRetention {
   }
 
   /// Merges sorted paths into a page, which keeps only the first [#PAGE_PATHS].
-  private static void addFirst(TreeSet<String> page, Collection<String> paths) {
+  private static void addFirst(SortedSet<String> page, Collection<String> paths) {
     for (var path : paths) {
       page.add(path);
       if (page.size() > PAGE_PATHS && page.removeLast().equals(path)) {
