@@ -165,8 +165,8 @@ final class ObjectLockOperations {
     var error = Code.INVALID_RETENTION_PERIOD;
     return new ObjectLockConfig(
         mode,
-        element.positiveInt("Days", 365 * ObjectRetention.MAX_YEARS, error),
-        element.positiveInt("Years", ObjectRetention.MAX_YEARS, error));
+        element.positiveInt("Days", 365 * ObjectLockConfig.MAX_YEARS, error),
+        element.positiveInt("Years", ObjectLockConfig.MAX_YEARS, error));
   }
 
   private ObjectRetention parseRetention(String mode, String until, Code error) throws S3Exception {

@@ -44,7 +44,8 @@ class LifecycleExpirationTest {
     configure(
         "b",
         new LifecycleRule("disabled", false, ALL, 1, null, false, 0, 0, 0),
-        new LifecycleRule("future", true, ALL, 0, model.now.plus(DAY.multipliedBy(3)), false, 0, 0, 0),
+        new LifecycleRule(
+            "future", true, ALL, 0, model.now.plus(DAY.multipliedBy(3)), false, 0, 0, 0),
         expireAfter(1, new Filter("", new TreeMap<>(), 0L, null, false)),
         expireAfter(1, new Filter("", new TreeMap<>(), null, 0L, false)),
         expireAfter(1, new Filter("", tags, null, 1L, false)));

@@ -46,7 +46,6 @@ class ObjectLockTest {
     model.assertRejected(Code.REFUSED, new ClusterFileChange.SetRetention(id, null, true));
     model.assertRejected(Code.REFUSED, retain(id, COMPLIANCE, 9, true));
     model.assertRejected(Code.REFUSED, retain(id, GOVERNANCE, 20, true));
-    model.assertRejected(Code.INVALID, retain(id, COMPLIANCE, 40_000, false));
     model.apply(retain(id, COMPLIANCE, 11, false));
 
     model.collectAfter(Duration.ofDays(11).minusMillis(1));

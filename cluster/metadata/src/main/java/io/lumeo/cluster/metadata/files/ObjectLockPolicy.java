@@ -7,7 +7,6 @@ import io.lumeo.cluster.protocol.files.ObjectRetention;
 import io.lumeo.cluster.protocol.files.S3ObjectMetadata;
 import io.lumeo.cluster.protocol.files.S3PropertyKeys;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.Optional;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +40,7 @@ final class ObjectLockPolicy {
   }
 
   /// Adds the bucket's default retention to the metadata of a new version, unless it has its own.
-  SortedMap<String, String> withDefaultRetention(String path, SortedMap<String, String> metadata)
-      throws ClusterException {
+  SortedMap<String, String> withDefaultRetention(String path, SortedMap<String, String> metadata) {
     var config = files.properties.get(configKey(path));
     if (config == null) {
       return metadata;
@@ -51,7 +49,6 @@ final class ObjectLockPolicy {
         activeRetention(metadata)
             .or(() -> S3PropertyKeys.decode(config, ObjectLockConfig.class).defaultRetention(now))
             .orElse(null);
-    requireWithinLimit(retention);
     return S3ObjectMetadata.withRetention(metadata, retention);
   }
 
@@ -60,7 +57,6 @@ final class ObjectLockPolicy {
       FileVersionRow row, @Nullable ObjectRetention wanted, boolean bypassGovernance)
       throws ClusterException {
     requireEnabled(row);
-    requireWithinLimit(wanted);
     var old = bindingRetention(row.metadata(), bypassGovernance).orElse(null);
     if (old != null
         && (wanted == null
@@ -95,15 +91,6 @@ final class ObjectLockPolicy {
 
   private Optional<ObjectRetention> activeRetention(SortedMap<String, String> metadata) {
     return S3ObjectMetadata.retention(metadata).filter(it -> it.isActive(now));
-  }
-
-  private void requireWithinLimit(@Nullable ObjectRetention retention) throws ClusterException {
-    var limit = now.atOffset(ZoneOffset.UTC).plusYears(ObjectRetention.MAX_YEARS).toInstant();
-    if (retention != null && retention.until().isAfter(limit)) {
-      throw new ClusterException(
-          Code.INVALID,
-          "a retention period must not exceed %d years".formatted(ObjectRetention.MAX_YEARS));
-    }
   }
 
   private static String configKey(String path) {
