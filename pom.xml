@@ -107,6 +107,7 @@
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <zstd-jni.version>1.6.0-2</zstd-jni.version>
     <re2j.version>1.8</re2j.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
 
@@ -210,6 +211,16 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

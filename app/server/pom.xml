@@ -169,6 +169,29 @@
               <outputDirectory>${project.basedir}/target/lumeo/native</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <!-- Likewise, and named by uname -m. -->
+            <id>zstd</id>
+            <phase>package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>zstd-jni</includeArtifactIds>
+              <includes>linux/amd64/*,linux/aarch64/*</includes>
+              <outputDirectory>${project.basedir}/target/lumeo/native</outputDirectory>
+              <fileMappers>
+                <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                  <pattern>linux/(\w+)/.*</pattern>
+                  <replacement>zstd/$1.so</replacement>
+                </org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                  <pattern>amd64</pattern>
+                  <replacement>x86_64</replacement>
+                </org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+              </fileMappers>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Writes a point-in-time backup of all volumes and files of a LumeoFS cluster to the directory
-# data_backup_DATE_TIME and prints its path. Unchanged data is hard-linked to the previous backup.
+# Writes a point-in-time backup of all volumes and files of a LumeoFS cluster as
+# data_backup_DATE_TIME and prints its path. Unchanged data is shared with the previous backup.
 # Older backups are deleted only after a new one succeeds.
 #
 #   LUMEO_DIR       the directory with an administrator's credentials (default: /var/lib/lumeofs-admin)
-#   BACKUP_DIR      backups are written to its data/ subdirectory (default: /backup/lumeofs)
+#   BACKUP_DIR      backups go to the repository in its data/ subdirectory (default: /backup/lumeofs)
 #   RETENTION_DAYS  days to keep backups (default: 30)
 #   S3_URL          if set, s3://BUCKET/PREFIX; a second backup is written under data/ there
 #
+# The backups are encrypted with the password in LUMEO_DIR/backup-password, or else in restic's variables.
 # S3_URL and the AWS_* variables are read from LUMEO_DIR/s3.env if the caller owns that file.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
@@ -18,6 +19,7 @@ if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
   echo "backup_data.sh takes no arguments, and RETENTION_DAYS must be at least 1; see the variables at the top of the script" >&2
   exit 2
 fi
+[ ! -O "$LUMEO_DIR/backup-password" ] || export RESTIC_PASSWORD_FILE=$LUMEO_DIR/backup-password
 if [ -O "$LUMEO_DIR/s3.env" ]; then
   set -a
   # shellcheck source=/dev/null

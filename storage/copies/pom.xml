@@ -10,9 +10,10 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>copies</artifactId>
-  <description>Incremental snapshot replication between systems, and backups to S3.</description>
+  <description>Incremental snapshot replication between systems, and backups in restic repositories.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.TmpfsTempDirFactory</tempdir.factory>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>
@@ -24,6 +25,18 @@
       <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -1,10 +1,13 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Copies snapshots from one storage system to another.
+/// Copies snapshots from one storage system to another, and backs them up to restic repositories.
 @NullMarked
 module io.lumeo.copies {
   requires transitive io.lumeo.storage;
+  requires com.github.luben.zstd_jni;
   requires java.xml;
+  requires org.bouncycastle.provider;
+  requires tools.jackson.core;
   requires software.amazon.awssdk.auth;
   requires software.amazon.awssdk.awscore;
   requires software.amazon.awssdk.core;
@@ -18,5 +21,7 @@ module io.lumeo.copies {
   requires static transitive org.jspecify;
 
   exports io.lumeo.copies;
-  exports io.lumeo.copies.buckets;
+  exports io.lumeo.copies.backup;
+  exports io.lumeo.copies.objects;
+  exports io.lumeo.copies.restic;
 }

@@ -102,10 +102,14 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case IMPORT_CONFIG -> "config import";
       case COPY_SNAPSHOT -> "snapshot copy {name}";
       case COMPARE_COPIES -> "snapshot compare {name}";
-      case VERIFY_BACKUP -> "bucket verify {bucket}";
-      case LIST_BACKUPS -> "bucket list {bucket}";
-      case LIST_TRASHED_BACKUPS -> "bucket list {bucket} --trash";
-      case RESTORE_TRASHED_BACKUP -> "bucket restore {bucket} {name}";
+      case CREATE_REPOSITORY -> "backup init";
+      case CREATE_BACKUP -> "backup create";
+      case RESTORE_BACKUP -> "backup restore {repository} {name}";
+      case VERIFY_BACKUP -> "backup verify {repository}";
+      case LIST_BACKUPS -> "backup list {repository}";
+
+      case LIST_TRASHED_BACKUPS -> "backup list {repository} --include-deleted";
+      case RESTORE_TRASHED_BACKUP -> "backup restore {repository} {name} --include-deleted";
       case LIST_ACCESS_KEYS -> "access-key list";
       case LIST_FILES -> "client list";
       case UNDELETE_FILE -> "client restore";

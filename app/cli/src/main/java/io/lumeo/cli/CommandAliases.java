@@ -100,9 +100,9 @@ final class CommandAliases {
     }
     return Optional.ofNullable(
         switch (parent.equals("lumeo") ? word : "") {
-          case "backup", "copy", "cp", "send" ->
+          case "copy", "cp", "send" ->
               "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add'"
-                  + " schedules snapshots, 'lumeo state backup' backs up the state database";
+                  + " schedules snapshots, 'lumeo backup create' backs a volume up";
           case "restore", "recover", "undo" ->
               "'lumeo snapshot restore' restores files or a volume from a snapshot, 'lumeo"
                   + " snapshot rollback' reverts a volume, 'lumeo trash restore' undoes a"

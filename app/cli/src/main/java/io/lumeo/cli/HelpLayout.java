@@ -23,7 +23,7 @@ public final class HelpLayout {
   private static final List<Topic> TOPICS =
       List.of(
           new Topic("Volumes", "up volume snapshot clone pool migration"),
-          new Topic("Protection", "policy retention bucket trash"),
+          new Topic("Protection", "policy retention backup trash"),
           new Topic("Monitoring", "doctor host alerts forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),
           new Topic("Containers", "csi docker-plugin snapshotter"),

@@ -90,7 +90,7 @@ class HostConfirmationTest {
     // They need a cluster: ClusterFileCommandsTest sees them ask.
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
-    known.addAll(List.of("bucket delete", "bucket prune")); // BucketBackupIT sees them ask
+    known.add("backup forget"); // BackupServiceTest sees it ask
     known.add("migration cancel"); // covered by MigrationCommandsTest
     known.add("access-key revoke"); // needs a cluster: covered by S3ClientsIT
     known.add("cluster remove"); // needs a cluster: covered by ClusterCommandsTest

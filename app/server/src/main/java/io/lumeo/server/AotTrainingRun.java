@@ -65,6 +65,17 @@ final class AotTrainingRun {
     @Override
     public void await() {
       runCommands(directory);
+      var repository = directory.resolveSibling("repository").toString();
+      for (int i = 0; i < 2; i++) {
+        run(
+            StopSignal.NEVER,
+            "backup",
+            "create",
+            "training",
+            repository,
+            "--password-command=echo training",
+            "--dir=" + directory);
+      }
     }
   }
 }

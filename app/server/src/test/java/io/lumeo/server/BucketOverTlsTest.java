@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.network.NodeCredentials;
 import io.lumeo.cluster.node.ClusterAdminDirectory;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.ObjectStore;
-import io.lumeo.copies.buckets.S3ObjectStore;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,8 +64,11 @@ class BucketOverTlsTest {
             "AWS_SECRET_ACCESS_KEY",
             "secret");
     try (var store =
-        S3ObjectStore.open(
-            BucketUrl.parse("s3://backups"), name -> Optional.ofNullable(variables.get(name)))) {
+        ObjectStores.open(
+            "s3://backups",
+            name -> Optional.ofNullable(variables.get(name)),
+            RateLimiter.unlimited())) {
+
       return store.list("");
     }
   }

@@ -2,12 +2,14 @@ package io.lumeo.server;
 
 import static io.lumeo.server.ClusterFixture.BLOCK;
 import static io.lumeo.server.ClusterFixture.EXTENT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.BackupWorkDirectories;
+import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.files.ClusterFileStore;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.cluster.network.JoinToken;
@@ -22,6 +24,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.TestTimeouts;
@@ -35,10 +38,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +63,7 @@ class ClusterBackupTest {
       cluster.lumeo("snapshot create db@monday");
       upload(cluster, "notes");
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
-      var archive = Path.of(cluster.lumeo("cluster backup DIR/metadata").strip());
+      var taken = cluster.lumeo("cluster backup DIR/metadata");
       cluster.write("db", 0, 2);
       revokeAndAwait(cluster, "alice");
       upload(cluster, "later");
@@ -70,19 +75,22 @@ class ClusterBackupTest {
       var made = id(cluster, "new");
       var junk = id(cluster, "junk");
 
-      assertThat(archive.getFileName().toString()).matches("metadata_backup_\\d{8}_\\d{6}.tar.gz");
-      assertThat(Files.getPosixFilePermissions(archive))
-          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+      assertThat(taken)
+          .contains("if you lose the password")
+          .containsPattern("metadata/metadata_backup_\\d{8}_\\d{6}.tar.gz");
+
       cluster.nodes().stop("master-1");
       cluster.nodes().stop("datanode-2");
       var master = cluster.nodes().layout().node("master-1").dataDirectory();
-      run(master, "tar", "-xzf", archive.toString());
+      var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("existing state");
+      var raft = Files.move(master.resolve("raft"), directory.resolve("raft"));
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
+      Files.move(raft, master.resolve("raft"));
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("existing state");
       BackupWorkDirectories.delete(master.resolve("raft"));
-      BackupWorkDirectories.delete(master.resolve("restore"));
-      var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
+
       Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
@@ -127,11 +135,17 @@ class ClusterBackupTest {
       old = cluster.nodes().layout();
       cluster.lumeo("volume create db 1G -O replicas=1");
       cluster.write("db", 0, 7);
-      archive = cluster.lumeo("cluster backup DIR/metadata").strip();
+      archive = backUp(cluster, "DIR/metadata");
     }
     var shape = new LocalCluster.ClusterTopology(1, 1, 1, LocalCluster.randomLoopback());
     var founded = LocalCluster.create(new ClusterAdminDirectory(directory.resolve("c")), shape);
-    run(founded.node("master-1").dataDirectory(), "tar", "-xzf", archive);
+    assertThat(
+            LumeoInProcess.run(
+                    "cluster restore-master %s -config DIR/c/configs/master-1.json"
+                        .formatted(archive),
+                    directory)
+                .output())
+        .contains("to the state of");
     // Keep all of the datanode's files except its certificates.
     BackupWorkDirectories.delete(old.node("datanode-1").certificates());
     var datanode = Files.createDirectories(founded.node("datanode-1").dataDirectory());
@@ -149,7 +163,7 @@ class ClusterBackupTest {
   }
 
   @Test
-  void dataIsBackedUpByLinksRestoredToADatanodeAndDrilled() throws Exception {
+  void dataIsBackedUpIncrementallyRestoredToADatanodeAndDrilled() throws Exception {
     try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.lumeo("volume create single 1G -O replicas=1,prefer-local=datanode-1");
@@ -158,27 +172,31 @@ class ClusterBackupTest {
       cluster.write("db", BLOCK, 1);
       cluster.lumeo("snapshot create db@monday");
       upload(cluster, "notes");
-      var first = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
-      Path second;
+      backUp(cluster, "--data DIR/data");
+      String second;
       try (var device = cluster.connect("db")) {
         device.write(0, MemorySegment.ofArray(new byte[] {2}));
-        second = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
+        second = cluster.lumeo("cluster backup --data DIR/data -o json");
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {3}));
       }
       upload(cluster, "notes");
 
-      run(second, "sha256sum", "--check", "--quiet", "SHA256SUMS");
-      var files = extents(second);
-      assertThat(files).hasSize(4);
-      for (var file : extents(first)) {
-        assertThat(Files.isSameFile(file, second.resolve(first.relativize(file)))).isTrue();
+      var summary = Json.read(second.getBytes(UTF_8));
+      assertThat(Json.at(summary, "copiedBytes"))
+          .as("only the changed block")
+          .isEqualTo(8L + BLOCK);
+      try (var location = location("data")) {
+        var backup = location.openData();
+        assertThat(backup.extents()).hasSize(4);
+        var blocks = new ArrayList<Integer>();
+        backup.readDelta(
+            backup.extents().stream()
+                .filter(extent -> extent.parent() != 0)
+                .findAny()
+                .orElseThrow(),
+            (_, bytes) -> blocks.add((int) bytes[0]));
+        assertThat(blocks).as("the write that was not flushed").containsExactly(2);
       }
-      var child =
-          files.stream().filter(file -> !file.toString().endsWith("-0")).findAny().orElseThrow();
-      assertThat(Files.readAllBytes(child))
-          .hasSize(8 + BLOCK)
-          .as("the write that was not flushed")
-          .startsWith(0, 0, 0, 0, 0, 4, 0, 0, 2);
 
       var restore = "cluster restore-data DIR/data -config DIR/c/configs/datanode-1.json";
       assertThat(LumeoInProcess.run(restore, directory).output()).contains("is in use");
@@ -202,13 +220,26 @@ class ClusterBackupTest {
       assertThat(LumeoInProcess.run(drill, directory).output()).contains("passed");
       assertThat(directory.resolve("dr_report.txt"))
           .content()
-          .contains(second.toString(), "restored 4 extents", "read 1 files", "of 3 volumes")
+          .contains(
+              String.valueOf(Json.at(summary, "path")),
+              "restored 4 extents",
+              "read 1 files",
+              "of 3 volumes")
           .containsPattern("result: +passed in \\d+\\.\\d s");
 
-      Files.write(child, new byte[] {1}, StandardOpenOption.WRITE);
+      try (var packs = Files.walk(directory.resolve("data/data"))) {
+        var largest =
+            packs
+                .filter(Files::isRegularFile)
+                .max(Comparator.comparingLong(pack -> pack.toFile().length()))
+                .orElseThrow();
+        Files.write(largest, new byte[64], StandardOpenOption.WRITE);
+      }
       assertThat(LumeoInProcess.run(drill, directory).exitCode())
           .isEqualTo(ExitCode.DAMAGED.code());
-      assertThat(directory.resolve("dr_report.txt")).content().contains("FAILED: " + child);
+      assertThat(directory.resolve("dr_report.txt"))
+          .content()
+          .contains("FAILED: " + directory.resolve("data/data"));
       assertThat(directory).isDirectoryNotContaining("glob:**/drill*");
     }
   }
@@ -239,9 +270,12 @@ class ClusterBackupTest {
       var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
 
       cluster.nodes().stop(fragments.getFirst().current().getFirst().node());
-      var backup = cluster.lumeo("cluster backup --data DIR/data").strip().lines().toList();
+      backUp(cluster, "--data DIR/data");
 
-      assertThat(extents(Path.of(backup.getLast()))).hasSize(2);
+      try (var location = location("data")) {
+        assertThat(location.openData().extents()).hasSize(2);
+      }
+
       assertThat(
               LumeoInProcess.run("cluster drill DIR/data --report DIR/report", directory).output())
           .contains("read 1 files", "passed");
@@ -432,10 +466,16 @@ class ClusterBackupTest {
     }
   }
 
-  private static List<Path> extents(Path backup) throws IOException {
-    try (var files = Files.list(backup.resolve("extents"))) {
-      return files.toList();
-    }
+  /// Returns the backup's path.
+  private static String backUp(ClusterFixture cluster, String arguments) {
+    return cluster.lumeo("cluster backup " + arguments).lines().toList().getLast();
+  }
+
+  private ClusterBackupLocation location(String name) throws IOException {
+    return ClusterBackupLocation.of(
+        directory.resolve(name).toString(),
+        variable ->
+            Optional.of(LumeoInProcess.PASSWORD).filter(_ -> variable.equals("RESTIC_PASSWORD")));
   }
 
   private static void run(Path in, String... command) throws IOException, InterruptedException {

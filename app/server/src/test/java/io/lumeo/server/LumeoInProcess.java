@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.cli.CliConsole;
 import io.lumeo.cli.LumeoCommand;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
@@ -9,14 +10,23 @@ import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// The command line in the test's own process, wired as `lumeo` is.
 final class LumeoInProcess {
+  /// The password of backup repositories.
+  static final String PASSWORD = "secret";
+
   private LumeoInProcess() {}
 
   /// Runs a command in which `DIR` stands for `directory`. A server stops as soon as it serves.
   static LumeoProcess.Outcome run(String command, Path directory) {
-    return run(command, directory, ProcessEnvironment.real());
+    var real = ProcessEnvironment.real();
+    Function<String, Optional<String>> variables =
+        name ->
+            name.equals("RESTIC_PASSWORD") ? Optional.of(PASSWORD) : real.environment().apply(name);
+    return run(command, directory, JsonRecordMapper.with(real, "environment", variables));
   }
 
   /// Runs a command in the given environment.

@@ -131,6 +131,21 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
+  /// Creates a sparse file without a name in the temporary directory, so that nothing stays if this
+  /// process is killed.
+  ///
+  /// @throws IOException if the file cannot be created
+  public static FileDevice createTemporary(long sizeBytes) throws IOException {
+    var directory = Files.createTempDirectory("lumeo-scratch-");
+    var file = directory.resolve("data");
+    try {
+      return create(file, sizeBytes);
+    } finally {
+      Files.deleteIfExists(file);
+      Files.delete(directory);
+    }
+  }
+
   private static void syncDirectoryOf(Path path) throws IOException {
     var parent = path.toAbsolutePath().getParent();
     if (parent == null) {

@@ -27,7 +27,7 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // Magic strings of file formats.
-            "VolumeCatalog", "DirectoryBackupIndex");
+            "VolumeCatalog");
   }
 
   @Test

@@ -71,7 +71,7 @@ public class EveryCommandInTheDocsIT {
               file -> !file.startsWith(ROOT.resolve("docs/zh-CN"))) // the same commands once more
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE))
-          .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE_OF_COPIES))
+          .filter(document -> !document.file().endsWith(S3InTheManualIT.BACKUPS))
           .filter(document -> !document.file().endsWith(CephInTheManualIT.PAGE))
           .filter(document -> !document.steps().isEmpty())
           .filter(document ->

@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.SnapshotDownloader;
+import io.lumeo.copies.backup.SnapshotUploader;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ScryptCost;
 import io.lumeo.policies.AutoExtendDecision.Grow;
 import io.lumeo.policies.AutoExtendInputs;
 import io.lumeo.policies.AutoExtendPolicy;
@@ -41,10 +48,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -268,6 +278,41 @@ public abstract class OperationsSuite {
     assertThat(place.holds(uuid, "kept")).isTrue();
     remove(uuid);
     assertThat(names()).doesNotContain("removed").noneMatch(name -> name.contains("removed"));
+  }
+
+  @Test
+  void backupsAreIncrementalAndRestoreWithAndWithoutASnapshot() throws Exception {
+    var system = place.system();
+    var quiet = ProgressMonitor.none();
+    var store =
+        ObjectStores.open(
+            directory.resolve("repository").toString(),
+            _ -> Optional.empty(),
+            RateLimiter.unlimited());
+    var repository =
+        ResticRepository.create(store, "secret", InstantSource.system(), new ScryptCost(2, 2, 1));
+    var uploads = new ArrayList<SnapshotUploader.UploadResult>();
+    for (var name : List.of("base", "lost")) {
+      place.write(name);
+      snapshot("quiet", name, tags());
+      uploads.add(
+          new SnapshotUploader(system, inventory(), volume(name), repository)
+              .upload(new SnapshotUploader.UploadOptions(name, null, null), quiet));
+    }
+    assertThat(uploads.getLast().base()).isEqualTo("quiet@base");
+    var image = BackupImage.open(repository, uploads.getLast().backup(), quiet);
+    var pool = inventory().pool(volume("quiet").pool()).orElseThrow();
+    remove(uuid("lost"));
+
+    var downloader = new SnapshotDownloader(image, system, inventory(), pool, quiet);
+    var restored = downloader.download("restored", (_, change) -> apply(change));
+
+    assertThat(restored.base()).isPresent();
+    assertThat(place.holds(restored.volume(), "lost")).isTrue();
+    assertThat(downloader.rehearse("drill", "drill", (_, change) -> apply(change)))
+        .isEqualTo(uploads.getLast().backup().dataBytes());
+    remove(restored.volume());
+    remove(uuid("base"));
   }
 
   @Test

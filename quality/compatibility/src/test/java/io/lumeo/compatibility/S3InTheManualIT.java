@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("copies")
 class S3InTheManualIT {
   static final String PAGE = "cluster-s3.md";
-  static final String PAGE_OF_COPIES = "buckets.md";
+  static final String BACKUPS = "backups-s3.md";
 
   @Test
   void documentedExamplesWork(@TempDir Path scratch) throws IOException, InterruptedException {
@@ -22,8 +22,8 @@ class S3InTheManualIT {
   }
 
   @Test
-  void soDoesThePageOfCopies(@TempDir Path scratch) throws IOException, InterruptedException {
-    run(PAGE_OF_COPIES, scratch);
+  void soDoThoseOfBackups(@TempDir Path scratch) throws IOException, InterruptedException {
+    run(BACKUPS, scratch);
   }
 
   private static void run(String name, Path scratch) throws IOException, InterruptedException {

@@ -9,9 +9,7 @@ import io.lumeo.storage.content.SnapshotDelta;
 import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.content.VolumeRangeChannel;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -29,18 +27,13 @@ record DeltaTransfer(
     String copy,
     TargetSpaceChecker targetSpace,
     ProgressMonitor progress) {
-  /// The largest batch: the unit of verification and retransmission.
-  static final long BATCH_BYTES = 1L << 30;
-
-  /// The maximum number of extents per batch, which a host maps as one temporary device.
-  static final int BATCH_EXTENTS = 2048;
 
   /// Transfers the missing batches and reports progress.
   ///
   /// @param resuming whether an earlier attempt may have transferred some batches
   /// @return bytes transferred
   long transfer(SnapshotDelta delta, boolean resuming) throws StorageSystemException {
-    for (var batch : batches(delta.emptied())) {
+    for (var batch : VolumeRange.batches(delta.emptied())) {
       try (var to = target.open(copy, batch, true)) {
         to.zero();
       }
@@ -48,7 +41,7 @@ record DeltaTransfer(
     long transferred = 0;
     long done = 0;
     boolean alreadyCopied = resuming;
-    for (var batch : batches(delta.written())) {
+    for (var batch : VolumeRange.batches(delta.written())) {
       try (var from = source.open(snapshot, batch, false);
           var to = target.open(copy, batch, true)) {
         // Batches go in order, so after the first missing one no checksum needs to be read.
@@ -80,7 +73,7 @@ record DeltaTransfer(
                   .formatted(
                       HumanFormat.bytes(before + at),
                       HumanFormat.bytes(total),
-                      HumanFormat.bytes(BATCH_BYTES)));
+                      HumanFormat.bytes(VolumeRange.BATCH_BYTES)));
         }
         var buffer = await(next);
         long nextOffset = at + buffer.remaining();
@@ -110,29 +103,5 @@ record DeltaTransfer(
       Thread.currentThread().interrupt();
       throw new Cancelled("the copy was interrupted; the next attempt resumes it");
     }
-  }
-
-  /// Batches the extents.
-  static List<List<VolumeRange>> batches(List<VolumeRange> extents) {
-    var batches = new ArrayList<List<VolumeRange>>();
-    var batch = new ArrayList<VolumeRange>();
-    long remainingBytes = BATCH_BYTES;
-    for (var extent : extents) {
-      for (long at = extent.offset(); at < extent.end(); ) {
-        var part = new VolumeRange(at, Math.min(remainingBytes, extent.end() - at));
-        batch.add(part);
-        remainingBytes -= part.lengthBytes();
-        at = part.end();
-        if (remainingBytes == 0 || batch.size() == BATCH_EXTENTS) {
-          batches.add(List.copyOf(batch));
-          batch.clear();
-          remainingBytes = BATCH_BYTES;
-        }
-      }
-    }
-    if (!batch.isEmpty()) {
-      batches.add(List.copyOf(batch));
-    }
-    return batches;
   }
 }

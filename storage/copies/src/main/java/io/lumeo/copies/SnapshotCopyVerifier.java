@@ -126,7 +126,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
     digest.update(
         bytes(pair.snapshot().sizeBytes(), copy.sizeBytes(), VolumeRange.totalBytes(unmodified)));
     for (var batch :
-        DeltaTransfer.batches(subtract(target.delta(copy.uuid(), null).written(), unmodified))) {
+        VolumeRange.batches(subtract(target.delta(copy.uuid(), null).written(), unmodified))) {
       checkNotCancelled(copy);
       batch.forEach(range -> digest.update(bytes(range.offset(), range.end())));
       try (var parts = target.open(copy.uuid(), batch, false)) {
@@ -152,7 +152,7 @@ record SnapshotCopyVerifier(StorageSystem source, StorageSystem target, Progress
       throws StorageSystemException {
     long total = VolumeRange.totalBytes(ranges);
     long done = 0;
-    for (var batch : DeltaTransfer.batches(ranges)) {
+    for (var batch : VolumeRange.batches(ranges)) {
       progress.report("verify", done, total);
       checkNotCancelled(copy);
       try (var expected = system.open(reference.uuid(), batch, false);

@@ -19,7 +19,7 @@ public final class ZeroRangeVerifier {
   /// @throws StorageSystemException if the volume cannot be read
   public static boolean readsAsZeroes(StorageSystem system, String volume, List<VolumeRange> ranges)
       throws StorageSystemException {
-    for (var batch : DeltaTransfer.batches(ranges)) {
+    for (var batch : VolumeRange.batches(ranges)) {
       try (var parts = system.open(volume, batch, false)) {
         var zeroes = ByteBuffer.allocate(VolumeRangeChannel.MAX_IO_BYTES);
         var expected = new PaddedDigest();

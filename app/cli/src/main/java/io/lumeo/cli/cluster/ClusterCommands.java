@@ -342,16 +342,16 @@ public final class ClusterCommands {
   @Command(
       name = "backup",
       description = {
-        "Back up the cluster's metadata to a tar.gz file, and print its path.",
+        "Back up the cluster's metadata to a restic repository, and print the backup's path.",
         "With --data, also back up all volumes and files, incrementally.",
-        "Backups are not encrypted, and contain the cluster's S3 secret keys."
+        "The password comes from RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD."
       })
   void backup(
       @Mixin ClusterOptions options,
       @Parameters(
               paramLabel = "TARGET",
               description =
-                  "Destination: a directory, or s3://BUCKET/PREFIX (accessed with the key"
+                  "The repository: a directory, or s3://BUCKET/PREFIX (accessed with the key"
                       + " in the AWS_* environment variables).")
           String where,
       @Option(names = "--data", description = "Include volume and file data.") boolean data,

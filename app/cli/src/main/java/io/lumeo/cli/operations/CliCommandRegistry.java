@@ -86,7 +86,7 @@ public final class CliCommandRegistry {
             () -> new SnapshotRestoreCommand(session)),
         new SubcommandDefinition(
             "snapshot copy",
-            "Copy a snapshot incrementally to a directory, a host or S3.",
+            "Copy a snapshot incrementally to a directory or a host.",
             () -> new SnapshotCopyCommand(session)),
         new SubcommandDefinition(
             "snapshot compare",
@@ -94,16 +94,20 @@ public final class CliCommandRegistry {
             () -> new SnapshotCompareCommand(session)),
         new SubcommandDefinition(
             "volume copy",
-            "Snapshot a volume and copy it to a directory, a host or S3.",
+            "Snapshot a volume and copy it to a directory or a host.",
             () -> new SnapshotCopyCommand(session)),
         new SubcommandDefinition(
             "migration",
             "Move a volume to another pool or system while it is in use.",
             () -> new MigrationCommands(session)),
         new SubcommandDefinition(
-            "bucket",
-            "List, verify and delete the backups in an S3 bucket.",
-            () -> new BucketBackupCommands(session)),
+            "backup",
+            "Back up volumes to an encrypted repository, and restore them.",
+            () -> new BackupCommands(session)),
+        new SubcommandDefinition(
+            "snapshot diff",
+            "List the files that differ between two snapshots or backups.",
+            () -> new SnapshotDiffCommand(session)),
         new SubcommandDefinition(
             "snapshot hold",
             "Protect a snapshot from deletion.",

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.service.backup.BackupService;
+import io.lumeo.service.backup.CopyTargetService;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -30,6 +30,6 @@ final class SnapshotCompareCommand extends AbstractSnapshotCommand {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    return print(new BackupService(context(false)).compare(address(), target));
+    return print(new CopyTargetService(context(false)).compare(address(), target));
   }
 }

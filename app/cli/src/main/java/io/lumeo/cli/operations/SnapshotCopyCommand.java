@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.service.backup.BackupService;
+import io.lumeo.service.backup.CopyTargetService;
 import io.lumeo.service.backup.SnapshotCopyReport;
 import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
@@ -14,8 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system or a
-/// bucket.
+/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system.
 @Command(
     name = "copy",
     footer = {
@@ -23,10 +22,7 @@ import picocli.CommandLine.Parameters;
       "If ADDRESS is a volume, a snapshot is taken first, and kept.",
       "Only the changes since the last copied snapshot are transferred. That snapshot is"
           + " held (protected from deletion) until the next copy, or until 'lumeo snapshot"
-          + " release'. Repeat the command to resume an interrupted copy.",
-      "A backup to S3 uploads only the chunks that the bucket lacks. It needs no earlier"
-          + " snapshot, so no snapshot is held. To restore a backup, use"
-          + " s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
+          + " release'. Repeat the command to resume an interrupted copy."
     })
 final class SnapshotCopyCommand extends AbstractSnapshotCommand {
 
@@ -35,7 +31,7 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
       paramLabel = "TARGET",
       description =
           "Destination: a directory (a pool is created if needed), a configured system,"
-              + " s3://BUCKET/PREFIX, or HOST:[GROUP/POOL] for a thin pool over SSH.")
+              + " or HOST:[GROUP/POOL] for a thin pool over SSH.")
   private String target = "";
 
   @Option(
@@ -50,19 +46,15 @@ final class SnapshotCopyCommand extends AbstractSnapshotCommand {
 
   @Override
   public Integer call() throws StorageSystemException, IOException {
-    var report = new BackupService(context(false)).copy(address(), target, name);
-    if (report.source() == null) {
-      return session.print(options, report.results());
-    }
+    var report = new CopyTargetService(context(false)).copy(address(), target, name);
+
     return print(report.source(), report.copy() == null ? List.of() : restoreHints(report.copy()));
   }
 
   private List<String> restoreHints(SnapshotCopyReport.CopyLocation copy) {
     var address = copy.address().toString();
     var back = command("as a snapshot on the source", "copy", address, copy.sourcePool());
-    if (copy.inBucket()) {
-      return List.of("To restore:", back);
-    }
+
     return List.of(
         "To restore:",
         command("a file", "restore", address, "--file", "PATH"),

@@ -100,6 +100,7 @@ final class VolumeListPrinter {
         time,
         last,
         Column.<VolumeListRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
+        Column.text("BACKED UP", VolumeListRow::backedUpAt).ifWide(),
         Column.text("EXTERNAL ORIGIN", VolumeListRow::externalOrigin).ifWide(),
         Column.text("UUID", VolumeListRow::uuid).ifWide());
   }

@@ -39,7 +39,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "TARGET",
       description =
-          "Directory or s3://BUCKET/PREFIX for the archive, separate from regular backups.")
+          "Repository for the archive, separate from regular backups; set RESTIC_PASSWORD_FILE.")
   private String target = "";
 
   @Option(
@@ -65,6 +65,7 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
         MasterStateExporter.read(
             NodeConfiguration.read(file, PeerIdentity.Role.MASTER), singleMaster);
     try (var place = ClusterBackupLocation.of(target, environment.environment())) {
+      place.prepare(console::warn);
       console.print(place.write(saved).path() + "\n");
     }
     return ExitCode.OK.code();

@@ -3,61 +3,98 @@ package io.lumeo.cluster.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.ClusterAdminClient;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.RepositoryPassword;
+import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A directory or `s3://BUCKET/PREFIX` that holds backups, or one backup in it. Not thread-safe.
+/// A restic repository for cluster backups, or one backup in it. For reading, it can also be an
+/// unencrypted backup or a directory of them. Not thread-safe.
 public final class ClusterBackupLocation implements Closeable {
   private record BackupId(ClusterBackupKind kind, String name) {}
 
-  private final ClusterBackupStore store;
+  private final ObjectStore objects;
+  private final Function<String, Optional<String>> environment;
   private final @Nullable BackupId selected;
+  private @Nullable ClusterBackupStore store;
+  private @Nullable RepositoryBackupStore repository;
 
-  private ClusterBackupLocation(ClusterBackupStore store, @Nullable BackupId selected) {
-    this.store = store;
+  private ClusterBackupLocation(
+      String address, Function<String, Optional<String>> environment, @Nullable BackupId selected)
+      throws IOException {
+    this.objects =
+        RepositoryBackupStore.call(
+            () -> ObjectStores.open(address, environment, RateLimiter.unlimited()));
+    this.environment = environment;
     this.selected = selected;
   }
 
-  /// Parses a location without any network access.
+  /// Parses a location without any network access. An unencrypted backup is recognized by its
+  /// content, since it may have been renamed.
   ///
-  /// @param environment provides the `AWS_*` variables
-  /// @throws StorageException if the URL is malformed or a variable is missing
+  /// @param environment provides the `AWS_*` and `RESTIC_PASSWORD*` variables
+  /// @throws StorageException if the URL or a variable is malformed
   public static ClusterBackupLocation of(
       String text, Function<String, Optional<String>> environment) throws IOException {
-    if (!BucketUrl.hasScheme(text)) {
-      return of(Path.of(text));
+    var path = Path.of(text).toAbsolutePath().normalize();
+    var name = String.valueOf(path.getFileName());
+    boolean isData = Files.exists(path.resolve(DataBackupReader.CHECKSUM_FILE));
+    if (isData || Files.isRegularFile(path)) {
+      var location =
+          new ClusterBackupLocation(
+              path.resolveSibling("").toString(),
+              environment,
+              new BackupId(isData ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA, name));
+      location.store = new LocalBackupStore(path.resolveSibling(""));
+      return location;
     }
-    int slash = text.lastIndexOf('/');
-    var name = text.substring(slash + 1);
-    var kind = Arrays.stream(ClusterBackupKind.values()).filter(it -> it.isName(name)).findAny();
+    var kind =
+        Arrays.stream(ClusterBackupKind.values())
+            .filter(it -> it.isName(name) && text.contains("/" + name))
+            .findAny();
     return new ClusterBackupLocation(
-        S3BackupStore.open(kind.isEmpty() ? text : text.substring(0, slash), environment),
+        kind.isEmpty() ? text : text.substring(0, text.lastIndexOf("/" + name)),
+        environment,
         kind.map(it -> new BackupId(it, name)).orElse(null));
   }
 
-  /// A local backup is recognized by its content, since it may have been renamed.
-  private static ClusterBackupLocation of(Path path) {
-    boolean isData = Files.exists(path.resolve(DataBackupReader.CHECKSUM_FILE));
-    if (!isData && !Files.isRegularFile(path)) {
-      return new ClusterBackupLocation(new LocalBackupStore(path), null);
+  /// Opens the repository for writing, and creates it if there is none.
+  ///
+  /// @param warnings receives the notice about a new repository's password
+  /// @throws StorageException.InvalidArgument if this location is a single backup or file, or there
+  ///   is no password
+  public void prepare(Consumer<String> warnings) throws IOException {
+    if (selected != null) {
+      throw new StorageException.InvalidArgument(
+          "%s is a single backup or file; specify the repository that holds the backups"
+              .formatted(this));
     }
-    return new ClusterBackupLocation(
-        new LocalBackupStore(path.resolveSibling("")),
-        new BackupId(
-            isData ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA,
-            String.valueOf(path.getFileName())));
+    if (!RepositoryBackupStore.call(() -> ResticRepository.exists(objects))) {
+      repository =
+          new RepositoryBackupStore(
+              RepositoryBackupStore.call(
+                  () -> ResticRepository.create(objects, password(), InstantSource.system())));
+      warnings.accept(
+          "created the repository %s; %s".formatted(this, ResticRepository.PASSWORD_WARNING));
+    }
+    var _ = repository();
   }
 
-  /// Creates a backup atomically and durably.
+  /// Creates a backup atomically and durably, after [#prepare].
   ///
   /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another data backup is
   ///   running, `BUSY` if a volume cannot be flushed
@@ -66,27 +103,17 @@ public final class ClusterBackupLocation implements Closeable {
   public ClusterBackupSummary create(
       ClusterBackupKind kind, ClusterAdminClient admin, ProgressMonitor progress)
       throws IOException {
-    requireNotABackup();
     return switch (kind) {
-      case METADATA -> MasterMetadataArchive.create(admin, store);
-      case DATA -> DataBackupWriter.create(admin, store, progress);
+      case METADATA -> MasterMetadataArchive.create(admin, repository());
+      case DATA -> DataBackupWriter.create(admin, repository(), progress);
     };
   }
 
-  /// Writes the given state as a metadata archive.
+  /// Writes the given state as a metadata archive, after [#prepare].
   ///
-  /// @throws StorageException.InvalidArgument if this location is a single backup or file
+  /// @throws IOException if the repository cannot be written
   public ClusterBackupSummary write(MasterBackupContents saved) throws IOException {
-    requireNotABackup();
-    return MasterMetadataArchive.write(saved, store);
-  }
-
-  private void requireNotABackup() throws StorageException {
-    if (selected != null) {
-      throw new StorageException.InvalidArgument(
-          "%s is a single backup or file; specify the directory that holds the backups"
-              .formatted(this));
-    }
+    return MasterMetadataArchive.write(saved, repository());
   }
 
   /// Deletes the backups of a kind that are dated before `before`, except the latest.
@@ -96,8 +123,10 @@ public final class ClusterBackupLocation implements Closeable {
       throws IOException {
     var oldest = kind.nameAt(before.isBefore(Instant.EPOCH) ? Instant.EPOCH : before);
     var expired =
-        kind.listNewestFirst(store).stream().skip(1).filter(name -> name.compareTo(oldest) < 0);
-    store.delete(kind, expired.toList(), progress);
+        kind.listNewestFirst(repository()).stream()
+            .skip(1)
+            .filter(name -> name.compareTo(oldest) < 0);
+    repository().delete(expired.toList(), progress);
   }
 
   /// Opens the selected data backup, or else the latest. It is readable until this location is
@@ -108,7 +137,7 @@ public final class ClusterBackupLocation implements Closeable {
   public DataBackupReader openData() throws IOException {
     var backup = selected != null ? Optional.of(selected) : latest(ClusterBackupKind.DATA);
     return new DataBackupReader(
-        store,
+        store(),
         backup
             .filter(it -> it.kind() == ClusterBackupKind.DATA)
             .orElseThrow(() ->
@@ -140,23 +169,47 @@ public final class ClusterBackupLocation implements Closeable {
     return switch (found.kind()) {
       case METADATA ->
           MasterMetadataArchive.unpack(
-              store.readArchive(found.name()), store.locationOf(found.name()));
-      case DATA -> new DataBackupReader(store, found.name()).metadata();
+              store().readArchive(found.name()), store().locationOf(found.name()));
+      case DATA -> new DataBackupReader(store(), found.name()).metadata();
     };
   }
 
   @Override
-  public void close() throws IOException {
-    store.close();
+  public void close() {
+    objects.close();
   }
 
   /// Returns the path or URL, without secrets.
   @Override
   public String toString() {
-    return selected == null ? store.location() : store.locationOf(selected.name());
+    return objects.name() + (selected == null ? "" : "/" + selected.name());
   }
 
   private Optional<BackupId> latest(ClusterBackupKind kind) throws IOException {
-    return kind.listNewestFirst(store).stream().findFirst().map(name -> new BackupId(kind, name));
+    return kind.listNewestFirst(store()).stream().findFirst().map(name -> new BackupId(kind, name));
+  }
+
+  private ClusterBackupStore store() throws IOException {
+    if (store != null) {
+      return store;
+    }
+    boolean isRepository =
+        ObjectStores.isBucket(objects.name())
+            || RepositoryBackupStore.call(() -> ResticRepository.exists(objects));
+    return isRepository ? repository() : new LocalBackupStore(Path.of(objects.name()));
+  }
+
+  private RepositoryBackupStore repository() throws IOException {
+    if (repository == null) {
+      repository =
+          new RepositoryBackupStore(
+              RepositoryBackupStore.call(
+                  () -> ResticRepository.open(objects, password(), InstantSource.system())));
+    }
+    return repository;
+  }
+
+  private String password() throws StorageSystemException {
+    return RepositoryPassword.read(null, null, environment);
   }
 }

@@ -96,8 +96,8 @@ public final class DataBackupReader {
     return bytes;
   }
 
-  /// Verifies the checksums of all extents. In S3 it only checks that they exist, since data is
-  /// verified as it is read.
+  /// Verifies the checksums of all extents. In a repository it only checks that they exist, since
+  /// data is verified as it is read.
   ///
   /// @throws StorageException.Damaged for the first file that is missing or damaged
   public void verify(ProgressMonitor progress) throws IOException {

@@ -28,6 +28,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a data backup: the masters freeze all volumes atomically, and one replica of each extent
@@ -38,8 +40,8 @@ final class DataBackupWriter {
   private static final Duration RENEW_INTERVAL = Duration.ofSeconds(10);
 
   private final ClusterAdminClient admin;
-  private final ClusterBackupStore store;
-  private final ClusterBackupStore.PendingBackup pending;
+  private final RepositoryBackupStore store;
+  private final RepositoryBackupStore.PendingBackup pending;
   private final String id;
   private final ProgressMonitor progress;
   private final TreeMap<Long, BackupExtent> extents = new TreeMap<>();
@@ -52,8 +54,8 @@ final class DataBackupWriter {
 
   private DataBackupWriter(
       ClusterAdminClient admin,
-      ClusterBackupStore store,
-      ClusterBackupStore.PendingBackup pending,
+      RepositoryBackupStore store,
+      RepositoryBackupStore.PendingBackup pending,
       String id,
       ProgressMonitor progress) {
     this.admin = admin;
@@ -63,18 +65,35 @@ final class DataBackupWriter {
     this.progress = progress;
   }
 
-  /// The masters allow one backup at a time, which also protects the staging area.
+  /// The masters allow one backup at a time.
   static ClusterBackupSummary create(
-      ClusterAdminClient admin, ClusterBackupStore store, ProgressMonitor progress)
+      ClusterAdminClient admin, RepositoryBackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
     try (var _ = (Closeable) () -> admin.call(new ClusterAdminRequest.HoldBackup(id, false))) {
       var saved = MasterBackupContents.fetch(admin, id, true);
-      try (var pending = store.begin(progress)) {
-        var writer = new DataBackupWriter(admin, store, pending, id, progress);
-        writer.saveExtents(saved);
-        return writer.finish(saved);
+      try (var timer = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+        var _ =
+            timer.scheduleWithFixedDelay(
+                () -> renewInBackground(admin, id),
+                0,
+                RENEW_INTERVAL.toSeconds(),
+                TimeUnit.SECONDS);
+        try (var pending = store.begin(progress)) {
+          var writer = new DataBackupWriter(admin, store, pending, id, progress);
+          writer.saveExtents(saved);
+          return writer.finish(saved);
+        }
       }
+    }
+  }
+
+  /// Reading the repository's index, or waiting for an upload, can take longer than the hold lasts.
+  private static void renewInBackground(ClusterAdminClient admin, String id) {
+    try {
+      admin.call(new ClusterAdminRequest.HoldBackup(id, true));
+    } catch (IOException _) {
+      // If the hold is lost, the writer's own next renewal fails the backup.
     }
   }
 
@@ -124,7 +143,7 @@ final class DataBackupWriter {
     datanodes = admin.call(new ClusterAdminRequest.GetStatus(false)).datanodes();
   }
 
-  /// Verifies the file first, so that damage does not propagate to later backups.
+  /// A file whose data is missing, or known to be damaged, is downloaded again.
   private boolean link(DataBackupReader previous, ExtentMetadata extent) throws IOException {
     var before =
         previous
@@ -217,7 +236,7 @@ final class DataBackupWriter {
     }
     var takenAt = saved.description().takenAt();
     var name = ClusterBackupKind.DATA.nextName(store, takenAt);
-    pending.publish(name);
+    pending.commit(ClusterBackupKind.DATA, name, takenAt);
     return new ClusterBackupSummary(
         store.locationOf(name),
         takenAt,

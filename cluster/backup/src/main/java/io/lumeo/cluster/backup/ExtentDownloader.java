@@ -34,7 +34,8 @@ record ExtentDownloader(
   /// Writes only the difference from `parent` if the datanode also holds that.
   ///
   /// @throws ClusterException if the download fails; no file is left behind
-  DownloadResult downloadTo(ClusterBackupStore.PendingBackup backup, @Nullable BackupExtent parent)
+  DownloadResult downloadTo(
+      RepositoryBackupStore.PendingBackup backup, @Nullable BackupExtent parent)
       throws IOException {
     long pid = extent.pid();
     var mapped =

@@ -41,16 +41,16 @@ final class MasterMetadataArchive {
 
   private MasterMetadataArchive() {}
 
-  static ClusterBackupSummary create(ClusterAdminClient admin, ClusterBackupStore store)
+  static ClusterBackupSummary create(ClusterAdminClient admin, RepositoryBackupStore store)
       throws IOException {
     return write(MasterBackupContents.fetch(admin, UUID.randomUUID().toString(), false), store);
   }
 
-  static ClusterBackupSummary write(MasterBackupContents saved, ClusterBackupStore store)
+  static ClusterBackupSummary write(MasterBackupContents saved, RepositoryBackupStore store)
       throws IOException {
     var takenAt = saved.description().takenAt();
     var name = ClusterBackupKind.METADATA.nextName(store, takenAt);
-    store.putArchive(name, pack(saved));
+    store.putArchive(name, pack(saved), takenAt);
     return new ClusterBackupSummary(
         store.locationOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
   }
@@ -87,7 +87,7 @@ final class MasterMetadataArchive {
     return new String(header, from, to - from, StandardCharsets.US_ASCII).trim();
   }
 
-  private static byte[] pack(MasterBackupContents saved) throws IOException {
+  static byte[] pack(MasterBackupContents saved) throws IOException {
     var packed = new ByteArrayOutputStream();
     try (var tar = new GZIPOutputStream(packed)) {
       for (var file : saved.files().entrySet()) {

@@ -22,11 +22,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterBackupLocationTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
+  @TempDir Path directory;
   private ClusterBackupLocation place;
 
   @BeforeEach
-  void open(@TempDir Path directory) throws IOException {
-    place = ClusterBackupLocation.of(directory.toString(), _ -> Optional.empty());
+  void open() throws IOException {
+    place = at(directory, "secret");
+  }
+
+  private static ClusterBackupLocation at(Path path, String password) throws IOException {
+    return ClusterBackupLocation.of(
+        path.toString(), name -> Optional.of(password).filter(_ -> name.equals("RESTIC_PASSWORD")));
   }
 
   @AfterEach
@@ -57,13 +63,31 @@ class ClusterBackupLocationTest {
     var older = write(NOW.minusSeconds(60));
     var latest = write(NOW);
     place.expire(ClusterBackupKind.METADATA, NOW.plusSeconds(60), ProgressMonitor.none());
-    assertThat(older).doesNotExist();
-    assertThat(latest).exists();
+    assertThatThrownBy(at(older, "secret")::readMetadata)
+        .isInstanceOf(StorageException.NotFound.class);
+    assertThat(at(latest, "secret").readMetadata().description().takenAt()).isEqualTo(NOW);
+  }
+
+  @Test
+  void aBackupNeedsItsPassword() throws Exception {
+    write(NOW);
+
+    assertThatThrownBy(at(directory, "wrong")::readMetadata)
+        .isInstanceOf(StorageException.Denied.class);
+  }
+
+  @Test
+  void anUnencryptedArchiveIsStillRead(@TempDir Path plain) throws Exception {
+    var file = Files.write(plain.resolve(ClusterBackupKind.METADATA.nameAt(NOW)), archive());
+
+    for (var path : List.of(plain, file)) {
+      assertThat(at(path, "unused").readMetadata().description().takenAt()).isEqualTo(NOW);
+    }
   }
 
   @Test
   void everyTruncationOfAnArchiveIsDetected() throws Exception {
-    var archive = Files.readAllBytes(write(NOW));
+    var archive = archive();
     for (int length = 0; length < archive.length; length++) {
       var truncated = Arrays.copyOf(archive, length);
       assertThatThrownBy(() -> MasterMetadataArchive.unpack(truncated, "archive"))
@@ -71,10 +95,18 @@ class ClusterBackupLocationTest {
     }
   }
 
+  private byte[] archive() throws IOException {
+    return MasterMetadataArchive.pack(state(NOW));
+  }
+
   private Path write(Instant at) throws IOException {
-    var description = new MasterBackupContents.BackupDescriptor("cluster", at, List.of());
-    var saved =
-        MasterBackupContents.ofState(description, new ClusterState(ExtentGeometry.STANDARD));
-    return Path.of(place.write(saved).path());
+    place.prepare(_ -> {});
+    return Path.of(place.write(state(at)).path());
+  }
+
+  private static MasterBackupContents state(Instant at) throws IOException {
+    return MasterBackupContents.ofState(
+        new MasterBackupContents.BackupDescriptor("cluster", at, List.of()),
+        new ClusterState(ExtentGeometry.STANDARD));
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,18 +39,14 @@ class DataBackupReaderTest {
             blocks(2, 0),
             DataBackupReader.MANIFEST,
             Json.write(JsonRecordMapper.toTree(List.of(PARENT, CHILD))));
-    var store = new LocalBackupStore(directory);
     var checksums = new StringBuilder();
-    try (var draft = store.begin(ProgressMonitor.none())) {
-      for (var file : files.entrySet()) {
-        draft.write(file.getKey(), out -> out.write(file.getValue()));
-        checksums.append(Sha256.hex(file.getValue()) + "  " + file.getKey() + "\n");
-      }
-      draft.write(
-          DataBackupReader.CHECKSUM_FILE, out -> out.write(checksums.toString().getBytes(UTF_8)));
-      draft.publish("backup");
+    Files.createDirectories(directory.resolve("backup", BackupExtent.DIRECTORY));
+    for (var file : files.entrySet()) {
+      Files.write(directory.resolve("backup", file.getKey()), file.getValue());
+      checksums.append(Sha256.hex(file.getValue()) + "  " + file.getKey() + "\n");
     }
-    backup = new DataBackupReader(store, "backup");
+    Files.writeString(directory.resolve("backup", DataBackupReader.CHECKSUM_FILE), checksums);
+    backup = new DataBackupReader(new LocalBackupStore(directory), "backup");
   }
 
   @Test

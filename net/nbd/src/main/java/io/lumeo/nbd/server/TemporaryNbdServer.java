@@ -17,12 +17,20 @@ public final class TemporaryNbdServer implements Closeable {
   private static final String EXPORT = "clone";
   private static final String SOCKET = "nbd.sock";
 
-  private final Path directory;
+  private final Path socket;
   private final NbdServer server;
 
-  private TemporaryNbdServer(Path directory, NbdServer server) {
+  /// The directory that was created for the socket.
+  private final @Nullable Path directory;
+
+  private TemporaryNbdServer(BlockDevice device, Path socket, @Nullable Path directory)
+      throws IOException {
+    this.socket = socket;
     this.directory = directory;
-    this.server = server;
+    server =
+        NbdServer.builder(new SingleExport(EXPORT, device))
+            .listen(UnixDomainSocketAddress.of(socket))
+            .start();
   }
 
   /// Starts the server.
@@ -34,13 +42,22 @@ public final class TemporaryNbdServer implements Closeable {
     var parent = parentDirectory(System.getenv("RUNTIME_DIRECTORY"));
     var directory = Files.createTempDirectory(parent, "lumeo-inspect-").toAbsolutePath();
     try {
-      var socket = UnixDomainSocketAddress.of(directory.resolve(SOCKET));
-      return new TemporaryNbdServer(
-          directory, NbdServer.builder(new SingleExport(EXPORT, device)).listen(socket).start());
+      return new TemporaryNbdServer(device, directory.resolve(SOCKET), directory);
+
     } catch (IOException e) {
       Files.deleteIfExists(directory);
       throw e;
     }
+  }
+
+  /// Starts the server on a given socket; null for a temporary one.
+  ///
+  /// @throws IOException if the socket cannot be created
+  public static TemporaryNbdServer start(BlockDevice device, @Nullable Path socket)
+      throws IOException {
+    return socket == null
+        ? start(device)
+        : new TemporaryNbdServer(device, socket.toAbsolutePath(), null);
   }
 
   /// Prefers the runtime directory: a systemd service may have a private `/tmp`, which the root
@@ -56,7 +73,7 @@ public final class TemporaryNbdServer implements Closeable {
 
   /// Returns the export's NBD URI.
   public String address() {
-    return "nbd+unix:///" + EXPORT + "?socket=" + directory.resolve(SOCKET);
+    return "nbd+unix:///" + EXPORT + "?socket=" + socket;
   }
 
   @Override
@@ -64,7 +81,9 @@ public final class TemporaryNbdServer implements Closeable {
     try {
       server.close();
     } finally {
-      Files.deleteIfExists(directory);
+      if (directory != null) {
+        Files.deleteIfExists(directory);
+      }
     }
   }
 

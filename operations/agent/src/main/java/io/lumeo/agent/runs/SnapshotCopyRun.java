@@ -32,7 +32,9 @@ import java.util.stream.Collectors;
 ///
 /// @param author who wants the copies
 public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, ChangeAuthor author) {
-  private static final String VERB = "snapshot.copy";
+  /// The audit verb of a copy.
+  public static final String VERB = "snapshot.copy";
+
   private static final int MAX_HOLDER_LENGTH = 64;
 
   /// A requested copy.
@@ -160,6 +162,7 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
   public SnapshotCopyResult copy(Job job, ProgressMonitor progress)
       throws StorageSystemException, IOException {
     return recorded(
+        VERB,
         job.from(),
         job.request().snapshot(),
         job.title(),
@@ -229,26 +232,37 @@ public record SnapshotCopyRun(ChangeService changes, ChangeRecorder recorder, Ch
         .formatted(to.host().name(), String.join(", ", copies));
   }
 
-  /// The transfer of a snapshot.
+  /// Work that is audited as a whole.
   @FunctionalInterface
   public interface Work<T> {
-    /// Runs the transfer.
+    /// Runs the work.
     ///
     /// @throws StorageSystemException if it fails
-    T run() throws StorageSystemException;
+    /// @throws IOException if the audit log cannot be written
+    T run() throws StorageSystemException, IOException;
   }
 
-  /// Runs a transfer between its intent and outcome entries in the audit log.
+  /// Runs work between its intent and outcome entries in the audit log.
   ///
-  /// @param snapshot the snapshot's UUID
+  /// @param target the UUID of the snapshot, or the ID of what else it is about
   /// @param title describes the source and destination
   /// @param outcome describes the result
-  /// @throws StorageSystemException if the transfer fails
+  /// @throws StorageSystemException if the work fails
   /// @throws IOException if the audit log cannot be written
   public <T> T recorded(
-      ManagedHost host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
+      String verb,
+      ManagedHost host,
+      String target,
+      String title,
+      Work<T> work,
+      Function<T, String> outcome)
       throws StorageSystemException, IOException {
-    return recorded(intent(host, snapshot), "copy-" + snapshot, title, work, outcome);
+    return recorded(
+        new AuditIntent(author.actor(), author.source(), verb, host.name(), List.of(target)),
+        verb + "-" + target,
+        title,
+        work,
+        outcome);
   }
 
   private <T> T recorded(

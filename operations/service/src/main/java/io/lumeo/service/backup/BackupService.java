@@ -1,166 +1,229 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.runs.BackupRun;
 import io.lumeo.agent.runs.SnapshotCopyRun;
-import io.lumeo.block.StorageException;
+import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.copies.buckets.BackupRepository;
-import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.SnapshotUploader;
+import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.SnapshotDownloader;
+import io.lumeo.copies.backup.SnapshotUploader;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.objects.ObjectLockRequest;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
-import io.lumeo.service.snapshot.SnapshotOperationResults;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.StorageAddress;
+import io.lumeo.storage.naming.VolumeNameResolver;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Optional;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Copies snapshots to and from any target that a user can name: a directory, a host, or a bucket.
-public record BackupService(LocalServiceContext context) {
-
-  /// A local path with the extension of a disk image; the group is qemu's name for a format other
-  /// than raw.
-  private static final Pattern IMAGE = Pattern.compile("[^:]*\\.(?:img|raw|(qcow2|vdi|vhdx|vmdk))");
-
-  /// Copies a snapshot, a new snapshot of a volume, or a backup in a bucket.
+/// Creates and restores the backups of volumes.
+public record BackupService(LocalServiceContext context, RepositoryOptions options) {
+  /// The results of a restore.
   ///
-  /// @param target a directory, a configured name, `HOST:GROUP/POOL`, or `s3://BUCKET/PREFIX`
-  /// @param name of the copy; null for that of the snapshot
-  /// @throws StorageSystemException if the source does not exist or the transfer fails
-  /// @throws IOException if the target is invalid or the audit log cannot be written
-  public SnapshotCopyReport copy(StorageAddress source, String target, @Nullable String name)
-      throws StorageSystemException, IOException {
-    if (BucketUrl.hasScheme(source.system())) {
-      return new SnapshotCopyReport(
-          new BackupRestorer(context).copy(source, target, name), null, null);
-    }
-    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
-    if (BucketUrl.hasScheme(target)) {
-      return toBucket(found, target, name);
-    }
-    rejectImageFile(found, target);
-    var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
-    return copies()
-        .copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
-  }
+  /// @param snapshot the restored snapshot, if no volume was created from it; null in a dry run
+  public record RestoreReport(List<OperationResult> results, @Nullable StorageAddress snapshot) {}
 
-  /// Compares the copies in a pool with their source snapshots.
+  /// Backs up a snapshot, or a new snapshot of a volume. Creates the repository if there is none.
   ///
-  /// @throws StorageSystemException if the target is a bucket or the comparison fails
+  /// @param retention the Object Lock to set; or null
+  /// @throws StorageSystemException if the source does not exist or the backup fails
   /// @throws IOException if the audit log cannot be written
-  public SnapshotOperationResults compare(StorageAddress source, String target)
+  public List<OperationResult> create(StorageAddress address, @Nullable ObjectLockRequest retention)
       throws StorageSystemException, IOException {
-    if (BucketUrl.hasScheme(target)) {
-      throw new StorageSystemException.Unsupported(
-          "backups in a bucket cannot be compared, only verified against their checksums",
-          RemedyAction.VERIFY_BACKUP.of(target).withInstruction("run: {command}"));
-    }
-    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
-    var retry = RemedyAction.COMPARE_COPIES.of(found.name());
-    return copies().compare(found, SnapshotCopyDestination.parse(target, retry, context.locator()));
-  }
-
-  private SnapshotCopyService copies() {
-    return new SnapshotCopyService(context, new HashSet<>());
-  }
-
-  private SnapshotCopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
-      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(address));
     SnapshotCopyRun.checkReadable(found.host());
-    try (var buckets = BackupBucketService.open(context, url);
+    if (retention != null && !ObjectStores.isBucket(options.address())) {
+      throw new InvalidArgument("only an S3 bucket supports Object Lock; omit --lock-for");
+    }
+    var password = options.password(context);
+    var copies = new SnapshotCopyService(context, new HashSet<>());
+    try (var store = options.openStore(context);
         var workspace = context.workspace(found.configuration())) {
-      var bucket = buckets.bucket();
       if (context.dryRun()) {
-        return SnapshotCopyReport.of(found, List.of(dryRun(found, bucket)), null);
+        return List.of(dryRun(found, store, password, copies));
       }
-      if (!found.snapshot().isSnapshot()) {
-        var _ = bucket.contents(); // a wrong key or bucket leaves no snapshot behind
-      }
+      var repository =
+          ResticRepository.exists(store)
+              ? ResticRepository.open(store, password, context.time())
+              : RepositoryService.create(context, store, password);
       var results = new ArrayList<OperationResult>();
-      var source = copies().snapshotOf(found, workspace, results);
-      try {
-        var done = upload(copies().run(workspace), source, bucket, name);
-        results.add(source.done(describe(bucket, done)));
-        var address = new StorageAddress(bucket.name(), done.backup().shortId());
-        return SnapshotCopyReport.of(
-            found,
-            results,
-            new SnapshotCopyReport.CopyLocation(
-                address, true, SnapshotCopyService.sourcePool(source)));
+      var source = copies.snapshotOf(found, workspace, results);
+      var run = new BackupRun(copies.run(workspace));
+      SnapshotUploader.UploadResult done;
+      try (var progress = context.progress(ProgressActivity.TRANSFER)) {
+        var upload = new SnapshotUploader.UploadOptions(source.snapshot().name(), null, retention);
+        done =
+            run.create(
+                source.host(), source.inventory(), source.snapshot(), repository, upload, progress);
       } catch (StorageSystemException failure) {
-        copies().warnIfTaken(found, source);
+        copies.warnIfTaken(found, source);
         throw failure;
       }
+      results.add(source.done(BackupRun.summarize(repository, done)));
+      try {
+        run.recordNewBackup(source.host(), done.backup());
+      } catch (StorageSystemException failure) {
+        context.warn(
+            "the backup is complete, but its volume will not show it: " + failure.getMessage());
+      }
+      return results;
     }
   }
 
-  private SnapshotUploader.UploadResult upload(
-      SnapshotCopyRun run, ResolvedSnapshot source, BackupRepository bucket, @Nullable String name)
+  /// Restores a backup as a snapshot, and creates a volume from that.
+  ///
+  /// @param target a directory, a configured name or `HOST:[GROUP/POOL]`; null for the default
+  ///   system
+  /// @param volume the new volume's name; null for its original name if that is free, and otherwise
+  ///   for no volume
+  /// @throws StorageSystemException if the backup is missing or damaged, or does not fit
+  /// @throws IOException if the target is invalid or the audit log cannot be written
+  public RestoreReport restore(String name, @Nullable String target, @Nullable String volume)
       throws StorageSystemException, IOException {
-    var upload = uploadOf(source, bucket);
-    var backupName = name == null ? source.snapshot().name() : name;
+    try (var store = options.openStore(context)) {
+      var repository = options.open(context, store);
+      var backup = BackupListing.read(repository).find(name);
+      var destination =
+          target == null
+              ? new SnapshotCopyDestination("", Optional.empty())
+              : SnapshotCopyDestination.parse(
+                  target,
+                  RemedyAction.RESTORE_BACKUP.of(repository.name(), backup.shortId()),
+                  context.locator());
+      var results = new ArrayList<OperationResult>();
+      var download = "download up to " + HumanFormat.bytes(backup.dataBytes());
+      if (destination.needsPool() && context.dryRun()) {
+        return new RestoreReport(
+            List.of(
+                OperationResult.dryRun(
+                    destination.system(), backup.name(), "create a pool and " + download)),
+            null);
+      }
+      if (destination.needsPool()) {
+        results.add(destination.createPool());
+      }
+      var there = destination.open(context);
+      SnapshotCopyRun.checkReadable(there.host());
+      var volumeName = volumeName(there, backup, volume);
+      if (context.dryRun()) {
+        return new RestoreReport(
+            List.of(OperationResult.dryRun(there.host().name(), backup.name(), download)), null);
+      }
+      try (var workspace = context.workspace(context.open(destination.system()).configuration())) {
+        var run = new SnapshotCopyService(context, new HashSet<>()).run(workspace);
+        var restored = download(run, repository, backup, there);
+        results.add(OperationResult.done(there.host().name(), backup.name(), describe(restored)));
+        if (volumeName.isEmpty()) {
+          var names = new VolumeNameResolver(there.host().system().basicInventory());
+          var path =
+              names.address(names.inventory().volume(restored.volume()).orElseThrow()).path();
+          return new RestoreReport(results, new StorageAddress(destination.system(), path));
+        }
+        run.applier()
+            .applyOrThrow(
+                there.host().system(),
+                new Change.CreateClone(restored.volume(), volumeName.get(), true, new TreeSet<>()));
+        results.add(
+            OperationResult.done(
+                there.host().name(), volumeName.get(), "created from " + backup.name()));
+        return new RestoreReport(results, null);
+      }
+    }
+  }
+
+  private OperationResult dryRun(
+      ResolvedSnapshot found, ObjectStore store, String password, SnapshotCopyService copies)
+      throws StorageSystemException {
+    if (!ResticRepository.exists(store)) {
+      return found.dryRun("create the repository %s and back up all data".formatted(store.name()));
+    }
+    var repository = ResticRepository.open(store, password, context.time());
+    if (!found.snapshot().isSnapshot()) {
+      var _ = found.host().system().plan(copies.snapshotChange(found));
+      return found.dryRun("take a snapshot and back it up to " + store.name());
+    }
+    long bytes =
+        new SnapshotUploader(found.host().system(), found.inventory(), found.snapshot(), repository)
+            .dryRun();
+    return found.dryRun(
+        "read %s and upload what %s lacks".formatted(HumanFormat.bytes(bytes), store.name()));
+  }
+
+  /// Checks the name before the download, which may take hours.
+  private static Optional<String> volumeName(
+      SnapshotCopyTarget there, VolumeBackup backup, @Nullable String wanted)
+      throws StorageSystemException {
+    var name = wanted == null ? backup.volume() : wanted;
+    try {
+      var _ =
+          there
+              .host()
+              .system()
+              .plan(
+                  new Change.CreateVolume(
+                      there.pool().uuid(), name, backup.sizeBytes(), new TreeSet<>()));
+      return Optional.of(name);
+    } catch (Refused refusal) {
+      if (wanted != null) {
+        throw refusal;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private SnapshotCopyResult download(
+      SnapshotCopyRun run,
+      ResticRepository repository,
+      VolumeBackup backup,
+      SnapshotCopyTarget there)
+      throws StorageSystemException, IOException {
+    var title = "%s (%s) from %s".formatted(backup.name(), backup.shortId(), repository.name());
     try (var progress = context.progress(ProgressActivity.TRANSFER)) {
       return run.recorded(
-          source.host(),
-          source.snapshot().uuid(),
-          "%s to %s".formatted(source.name(), bucket.name()),
-          () -> upload.upload(backupName, progress),
-          uploaded ->
-              "%s %s, id %s"
-                  .formatted(source.name(), describe(bucket, uploaded), uploaded.backup().id()));
+          "backup.restore",
+          there.host(),
+          backup.snapshotUuid(),
+          title,
+          () ->
+              new SnapshotDownloader(
+                      BackupImage.open(repository, backup, progress),
+                      there.host().system(),
+                      there.inventory(),
+                      there.pool(),
+                      progress)
+                  .download(
+                      there.copyName(backup.volumeUuid(), backup.volume(), backup.snapshot()),
+                      run.applier()),
+          done -> title + " " + describe(done));
     }
   }
 
-  private static SnapshotUploader uploadOf(ResolvedSnapshot source, BackupRepository bucket)
-      throws StorageSystemException {
-    return new SnapshotUploader(
-        source.host().system(), source.inventory(), source.snapshot(), bucket);
-  }
-
-  private static String describe(BackupRepository bucket, SnapshotUploader.UploadResult done) {
-    return "backed up to %s as %s: %s read, %s sent"
-        .formatted(
-            bucket.name(),
-            done.backup().manifest().name(),
-            HumanFormat.bytes(done.readBytes()),
-            HumanFormat.bytes(done.sentBytes()));
-  }
-
-  private OperationResult dryRun(ResolvedSnapshot found, BackupRepository bucket)
-      throws StorageSystemException {
-    if (!found.snapshot().isSnapshot()) {
-      var _ = bucket.contents();
-      var _ = found.host().system().plan(copies().snapshotChange(found));
-      return found.dryRun("take a snapshot and copy it to " + bucket.name());
-    }
-    var bytes = HumanFormat.bytes(uploadOf(found, bucket).dryRun());
-    return found.dryRun(
-        "read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
-  }
-
-  /// A user who specifies `photos.img` expects a file, but would get a pool directory of that name.
-  private void rejectImageFile(ResolvedSnapshot found, String target) throws IOException {
-    var image = IMAGE.matcher(target);
-    if (!image.matches() || Files.isDirectory(Path.of(target))) {
-      return;
-    }
-    var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
-    throw new StorageException.InvalidArgument(
-        ("the target must be a pool, not an image file; append '/' for a pool directory, or"
-                + " create an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s"
-                + " | head -n 1)\" %s")
+  private static String describe(SnapshotCopyResult restored) {
+    return restored.unchanged()
+        ? "the pool still has it as snapshot %s; nothing was downloaded".formatted(restored.name())
+        : "restored as snapshot %s: %s downloaded%s, all checksums match%s"
             .formatted(
-                image.group(1) == null ? "raw" : image.group(1),
-                export.command(),
-                HumanFormat.shellQuote(target)));
+                restored.name(),
+                HumanFormat.bytes(restored.transferredBytes()),
+                restored.base().map(", the rest from snapshot %s"::formatted).orElse(""),
+                SnapshotCopyRun.suffix(restored.warnings()));
   }
 }

@@ -6,7 +6,9 @@ import io.lumeo.agent.runs.SnapshotCopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.PoolDirectoryLocator;
@@ -41,10 +43,14 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
                   + " /mnt/backup")
               .formatted(HumanFormat.shellQuote(text), command));
     }
+    if (ObjectStores.isBucket(text)) {
+      throw new StorageException.InvalidArgument(
+          "the target must be a pool, not a bucket",
+          RemedyAction.CREATE_BACKUP.of().withInstruction("back up to a bucket with '{command}'"));
+    }
     if (StorageAddress.isUnsupportedUrl(text)) {
       throw new StorageException.InvalidArgument(
-          "unsupported URL '%s': expected a directory, HOST:GROUP/POOL or s3://BUCKET/PREFIX"
-              .formatted(text));
+          "unsupported URL '%s': expected a directory or HOST:GROUP/POOL".formatted(text));
     }
     int colon = text.lastIndexOf(':');
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
@@ -115,7 +121,8 @@ public record SnapshotCopyDestination(String system, Optional<String> pool) {
   /// name is `local`.
   SnapshotCopyTarget open(ServiceContext context) throws StorageSystemException, IOException {
     var host = context.open(system).host();
-    var named = new HostSettings(system, host.settings().location());
+    var named =
+        new HostSettings(system.isEmpty() ? host.name() : system, host.settings().location());
     return SnapshotCopyTarget.on(
         new ManagedHost(
             named, host.system(), host.commands(), host.throughHelper(), host.blockDevices()),

@@ -9,16 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /// The results of a copy.
 ///
-/// @param source the snapshot that was copied; null if it came from a bucket
-/// @param copy null in a dry run, and for a copy from a bucket
+/// @param source the snapshot that was copied
+/// @param copy null in a dry run
 public record SnapshotCopyReport(
-    List<OperationResult> results,
-    @Nullable SnapshotOperationResults source,
-    @Nullable CopyLocation copy) {
+    List<OperationResult> results, SnapshotOperationResults source, @Nullable CopyLocation copy) {
   /// The location of a new copy.
   ///
   /// @param sourcePool the source's pool as a target argument, for copying back
-  public record CopyLocation(StorageAddress address, boolean inBucket, String sourcePool) {}
+  public record CopyLocation(StorageAddress address, String sourcePool) {}
 
   static SnapshotCopyReport of(
       ResolvedSnapshot found, List<OperationResult> results, @Nullable CopyLocation copy) {

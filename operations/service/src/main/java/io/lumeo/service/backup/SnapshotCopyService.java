@@ -75,7 +75,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
             found,
             results,
             new SnapshotCopyReport.CopyLocation(
-                new StorageAddress(target.host().name(), path), false, sourcePool(source)));
+                new StorageAddress(target.host().name(), path), sourcePool(source)));
       } catch (StorageSystemException failure) {
         warnIfTaken(found, source);
         throw failure;
@@ -187,7 +187,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
     if (!named.snapshot().isSnapshot()) {
       context.warn(
-          "snapshot %s was created and kept; to resume the transfer, copy that snapshot"
+          "snapshot %s was created and kept; to resume the transfer, repeat the command with that snapshot"
               .formatted(source.name()));
     }
   }
@@ -206,7 +206,7 @@ public record SnapshotCopyService(ServiceContext context, Set<String> running) {
   }
 
   /// The TARGET that names the pool of a snapshot.
-  static String sourcePool(ResolvedSnapshot source) {
+  private static String sourcePool(ResolvedSnapshot source) {
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
     var system = source.system();

@@ -11,7 +11,6 @@ import io.lumeo.storage.content.SnapshotInspectionReport;
 import io.lumeo.storage.content.SnapshotInspectionRequest;
 import io.lumeo.storage.content.VolumeFileSystemInspector;
 import java.io.IOException;
-import java.nio.file.Files;
 
 /// Serves a volume on a private Unix socket while `host` inspects it. The host's writes, such as a
 /// log replay, go to a temporary file, so an inspection uses no pool space.
@@ -32,7 +31,7 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
       SnapshotInspectionRequest request,
       ProgressMonitor progress)
       throws StorageSystemException, IOException {
-    try (var scratch = createTemporary(this::scratchFile);
+    try (var scratch = createTemporary(() -> FileDevice.createTemporary(scratchBytes));
         var overlay = new OverlayDevice(device, scratch);
         var server = createTemporary(() -> TemporaryNbdServer.start(overlay))) {
       var result = host.inspect(inspection, server.address(), request, progress);
@@ -66,18 +65,6 @@ public record NbdOverlayInspector(VolumeFileSystemInspector host, long scratchBy
                 + " directory, or inspect a clone manually")
             .formatted(cause.getMessage()),
         0);
-  }
-
-  /// A sparse file without a name, so that nothing stays if this process is killed.
-  private FileDevice scratchFile() throws IOException {
-    var directory = Files.createTempDirectory("lumeo-overlay-");
-    var file = directory.resolve("pages");
-    try {
-      return FileDevice.create(file, scratchBytes);
-    } finally {
-      Files.deleteIfExists(file);
-      Files.delete(directory);
-    }
   }
 
   @Override

@@ -29,7 +29,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
   /// Takes a backup, and then deletes expired ones.
   ///
-  /// @param location a directory or `s3://BUCKET/PREFIX`
+  /// @param location a restic repository: a directory or `s3://BUCKET/PREFIX`
   /// @param data whether to include volumes and files
   /// @param keep null to delete none
   /// @param done receives the backup before older ones are deleted
@@ -45,6 +45,7 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
 
     var kind = data ? ClusterBackupKind.DATA : ClusterBackupKind.METADATA;
     try (var place = ClusterBackupLocation.of(location, variables::get)) {
+      place.prepare(cluster.context()::warn);
       var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       ClusterBackupSummary taken;
       try (var bar = cluster.context().progress(ProgressActivity.STEPS)) {

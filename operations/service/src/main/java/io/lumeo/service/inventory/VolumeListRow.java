@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param countedAt when the exclusive space was computed
 /// @param origin the name of its origin
 /// @param export its current NBD URI or device
+/// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
 
 public record VolumeListRow(
@@ -29,5 +30,6 @@ public record VolumeListRow(
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin,
     @Nullable String export,
+    @Nullable Instant backedUpAt,
     @Nullable Instant until,
     String uuid) {}

@@ -318,6 +318,7 @@ public final class VolumeLister {
         volume.attributes().quotaBytes(),
         volume.attributes().externalOrigin(),
         volume.attributes().address(),
+        VolumeTags.lastBackupIn(volume.tags()).orElse(null),
         VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
         volume.uuid());
   }

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
-import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.config.ConfigurationFile;
@@ -42,15 +42,16 @@ public record StorageSystemLocator(ProcessEnvironment environment, StorageSystem
     if (system.isEmpty()) {
       return defaultSystem();
     }
-    if (BucketUrl.hasScheme(system)) {
+    if (ObjectStores.isBucket(system)) {
       throw new StorageSystemException.Unsupported(
           "this command does not support buckets: a bucket contains only backups",
           RemedyAction.LIST_BACKUPS
-              .of(BucketUrl.parse(system))
+              .of()
               .withInstruction(
                   "list them with '{command}', or restore one to a pool with '%s'"
-                      .formatted(RemedyAction.COPY_SNAPSHOT.of().command())));
+                      .formatted(RemedyAction.RESTORE_BACKUP.of().command())));
     }
+
     var directory = StorageAddress.directoryOf(system);
     return directory.isPresent() ? inDirectory(system, directory.get()) : host(system, system);
   }

@@ -160,6 +160,7 @@ public record DiskImageService(LocalServiceContext context) {
         var title = "%s to %s".formatted(names.address(volume), file);
         long dataBytes =
             run.recorded(
+                SnapshotCopyRun.VERB,
                 handle.host(),
                 snapshot,
                 title,

@@ -17,16 +17,16 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A whole volume of any system as a device, for `qemu-img`. It is durable only once its channel is
-/// closed, which the caller does. Thread-safe.
-final class RangeChannelDevice implements BlockDevice {
+/// A whole volume of any system as a device, for an NBD client. It is durable only once its channel
+/// is closed, which the caller does. Thread-safe.
+public final class RangeChannelDevice implements BlockDevice {
   private final VolumeRangeChannel channel;
   private final List<VolumeRange> data;
   private final TransferListener listener;
   private @Nullable StorageSystemException failure;
 
   /// Is told of each read and write before it starts.
-  interface TransferListener {
+  public interface TransferListener {
     /// Admits a transfer.
     ///
     /// @throws StorageSystemException to fail it
@@ -34,15 +34,17 @@ final class RangeChannelDevice implements BlockDevice {
   }
 
   /// @param data the ranges that are not holes, in ascending order
-  RangeChannelDevice(
+  public RangeChannelDevice(
       VolumeRangeChannel channel, List<VolumeRange> data, TransferListener listener) {
     this.channel = channel;
     this.data = data;
     this.listener = listener;
   }
 
-  /// Throws the first error, of which `qemu-img` learns only a number.
-  synchronized void rethrowFailure() throws StorageSystemException {
+  /// Throws the first error, of which the client learns only a number.
+  ///
+  /// @throws StorageSystemException if a read or write has failed
+  public synchronized void rethrowFailure() throws StorageSystemException {
     if (failure != null) {
       throw failure;
     }

@@ -1,22 +1,70 @@
 package io.lumeo.service.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.service.ConfirmationDeclinedException;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceFixture;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.naming.VolumeTags;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class BackupServiceTest extends ServiceFixture {
+  private RepositoryOptions options;
+  private BackupService backups;
+  private RepositoryService repository;
+
+  @BeforeEach
+  void open() {
+    options =
+        new RepositoryOptions(
+            directory.resolve("repository").toString(), null, "echo secret", null, false);
+    backups = new BackupService(context, options);
+    repository = new RepositoryService(context, options);
+  }
 
   @Test
-  void aDryRunRecognizesAnExistingCopy() throws Exception {
-    snapshot("monday");
-    var backups = new BackupService(context);
-    assertThat(backups.copy(at("db@monday"), "b", null).copy()).isNotNull();
-    assertThat(names("b").isVolumeOrSnapshot("db@monday")).isTrue();
+  void aDryRunCreatesNeitherARepositoryNorASnapshot() throws Exception {
     isDryRun = true;
-    assertThat(backups.copy(at("db@monday"), "b", null).results())
+
+    assertThat(backups.create(at("db"), null))
         .map(OperationResult::status)
-        .containsExactly(OperationResult.Status.UP_TO_DATE);
+        .containsExactly(OperationResult.Status.DRY_RUN);
+
+    assertThat(Path.of(options.address())).doesNotExist();
+    assertThat(names("a").inventory().volumes()).hasSize(1);
+  }
+
+  @Test
+  void aRestoreCreatesTheVolumeOnlyUnderAFreeName() throws Exception {
+    backups.create(at("db"), null);
+    assertThat(VolumeTags.lastBackupIn(names("a").volume("db").tags())).isPresent();
+
+    assertThat(backups.restore("db@latest", "b", null).snapshot()).isNull();
+    assertThat(names("b").volume("db").sizeBytes()).isEqualTo(64 * MIB);
+    assertThat(backups.restore("db@latest", "a", null).snapshot()).isNotNull();
+    assertThatThrownBy(() -> backups.restore("db@latest", "a", "db")).isInstanceOf(Refused.class);
+  }
+
+  @Test
+  void forgettingNeedsConfirmation() throws Exception {
+    backups.create(at("db"), null);
+    declines = true;
+    assertThatThrownBy(() -> repository.forget(List.of("db@latest")))
+        .isInstanceOf(ConfirmationDeclinedException.class);
+    assertThat(repository.list().backups()).hasSize(1);
+
+    declines = false;
+    repository.forget(List.of("db@latest"));
+
+    assertThat(repository.list().backups()).isEmpty();
+    assertThat(directory.resolve("audit.jsonl"))
+        .content()
+        .contains("backup.create", "backup.forget")
+        .doesNotContain("secret");
   }
 }

@@ -2,13 +2,20 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.backup.ClusterBackupLocation;
+import io.lumeo.cluster.backup.MasterBackupContents;
+import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.ExtentGeometry;
+import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,30 +27,51 @@ class BackupScriptsIT {
   @TempDir Path directory;
 
   @Test
-  void oldArchivesArePrunedAfterNewBackupAndBucketErrorIsFailure()
+  void oldArchivesExpireAfterANewBackupAndABucketErrorIsAFailure()
       throws IOException, InterruptedException {
-    var expired = archive(31);
-    var kept = archive(28);
-    var foreign = Files.createFile(expired.resolveSibling("metadata_backup_2020.tar.gz"));
+    var repository = directory.resolve("metadata").toString();
+    var expired = archive(repository, 31);
+    var kept = archive(repository, 28);
     try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 0, 0)) {
+      Files.writeString(cluster.directory().resolve("backup-password"), "secret\n");
       Files.writeString(
           cluster.directory().resolve("s3.env"),
           "S3_URL=s3://bucket/lumeofs AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=/\n");
+
       assertThat(backUp(cluster)).isNotZero();
     }
-
     var lines = Files.readAllLines(directory.resolve("out"));
-    assertThat(Path.of(lines.get(lines.size() - 2))).isNotEmptyFile();
     assertThat(lines.getLast()).contains("AWS_REGION is invalid");
-    assertThat(expired).doesNotExist();
-    assertThat(kept).exists();
-    assertThat(foreign).exists();
+    var restic =
+        ExternalTool.of(List.of("restic", "--no-cache", "--repo", repository))
+            .with("RESTIC_PASSWORD", "secret");
+    assertThat(restic.run("snapshots").expectSuccess().stdout())
+        .contains(kept)
+        .doesNotContain(expired);
+    restic.run("restore", "latest", "--target", directory).expectSuccess();
+    var archive = directory.resolve(Path.of(lines.get(lines.size() - 2)).getFileName());
+    assertThat(ExternalTool.named("tar").run("-tzf", archive).expectSuccess().stdout())
+        .contains("restore/backup.json");
   }
 
-  private Path archive(int daysOld) throws IOException {
-    var day = LocalDate.now(ZoneOffset.UTC).minusDays(daysOld);
-    var name = "metadata_backup_%s_020000.tar.gz".formatted(day.toString().replace("-", ""));
-    return Files.createFile(Files.createDirectories(directory.resolve("metadata")).resolve(name));
+  /// Returns its name.
+  private static String archive(String repository, int daysOld) throws IOException {
+    var description =
+        new MasterBackupContents.BackupDescriptor(
+            "cluster", Instant.now().minus(Duration.ofDays(daysOld)), List.of());
+    try (var location =
+        ClusterBackupLocation.of(
+            repository,
+            name -> Optional.of("secret").filter(_ -> name.equals("RESTIC_PASSWORD")))) {
+      location.prepare(_ -> {});
+      var path =
+          location
+              .write(
+                  MasterBackupContents.ofState(
+                      description, new ClusterState(ExtentGeometry.STANDARD)))
+              .path();
+      return path.substring(path.lastIndexOf('/') + 1);
+    }
   }
 
   /// Returns the exit code.

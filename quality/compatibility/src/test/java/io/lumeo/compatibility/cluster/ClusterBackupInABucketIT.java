@@ -8,6 +8,7 @@ import io.lumeo.server.InProcessCli;
 import io.lumeo.testing.ExternalTool;
 import io.lumeo.testing.Nightly;
 import java.io.IOException;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -40,6 +41,7 @@ class ClusterBackupInABucketIT {
       vault.lumeo("client upload " + about + " backups/").expectSuccess();
       var key = vault.key("site --for backups/site/");
       variables.put("LUMEO_DIR", cluster.directory().toString());
+      variables.put("RESTIC_PASSWORD", "secret");
       variables.put("AWS_ENDPOINT_URL", vault.https());
       variables.put("AWS_CA_BUNDLE", vault.certificate().toString());
       variables.put("AWS_ACCESS_KEY_ID", key.id());
@@ -55,7 +57,7 @@ class ClusterBackupInABucketIT {
       assertThat(archive).matches(URL + "/metadata_backup_\\d{8}_\\d{6}.tar.gz");
       assertThat(drill(first).stdout()).contains("read 1 files", "passed");
       ok("cluster backup --data --keep 1s " + URL);
-      assertThat(drill(first).stderr()).contains("has no data_backup_");
+      assertThat(drill(first).stderr()).contains("has no backup named data_backup_");
 
       var configs = " -config " + cluster.directory().resolve("configs");
       var restoreMaster = "cluster restore-master " + URL + configs + "/master-1.json";

@@ -131,6 +131,7 @@ class MasterRecoveryIT {
     ExternalTool.of(List.of(Launcher.path(), "cluster"))
         .with("JAVA_HOME", System.getProperty("java.home"))
         .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .with("RESTIC_PASSWORD", "secret")
         .run(arguments.toArray())
         .expectSuccess();
   }

@@ -6,6 +6,12 @@ import java.util.List;
 /// A byte range of a volume.
 public record VolumeRange(long offset, long lengthBytes) {
 
+  /// The largest batch: the unit of verification and retransmission.
+  public static final long BATCH_BYTES = 1L << 30;
+
+  /// The maximum number of extents per batch, which a host maps as one temporary device.
+  public static final int BATCH_EXTENTS = 2048;
+
   public VolumeRange {
     if (offset < 0 || lengthBytes <= 0) {
       throw new IllegalArgumentException("invalid range: %d+%d".formatted(offset, lengthBytes));
@@ -87,5 +93,29 @@ public record VolumeRange(long offset, long lengthBytes) {
     var all = new ArrayList<>(first);
     all.addAll(subtract(second, first));
     return normalize(all, Long.MAX_VALUE);
+  }
+
+  /// Splits ranges into the batches in which a transfer opens them.
+  public static List<List<VolumeRange>> batches(List<VolumeRange> extents) {
+    var batches = new ArrayList<List<VolumeRange>>();
+    var batch = new ArrayList<VolumeRange>();
+    long remainingBytes = BATCH_BYTES;
+    for (var extent : extents) {
+      for (long at = extent.offset(); at < extent.end(); ) {
+        var part = new VolumeRange(at, Math.min(remainingBytes, extent.end() - at));
+        batch.add(part);
+        remainingBytes -= part.lengthBytes();
+        at = part.end();
+        if (remainingBytes == 0 || batch.size() == BATCH_EXTENTS) {
+          batches.add(List.copyOf(batch));
+          batch.clear();
+          remainingBytes = BATCH_BYTES;
+        }
+      }
+    }
+    if (!batch.isEmpty()) {
+      batches.add(List.copyOf(batch));
+    }
+    return batches;
   }
 }

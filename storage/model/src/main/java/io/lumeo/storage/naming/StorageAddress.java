@@ -21,7 +21,7 @@ public record StorageAddress(String system, String path) {
   /// @throws IllegalArgumentException if it is malformed; the message is meant for users
   public static StorageAddress parse(String text) {
     if (text.matches("s3://[^:]*")) {
-      return new StorageAddress(text, ""); // a bucket as a whole
+      return new StorageAddress(text, ""); // a repository as a whole
     }
     int colon = text.lastIndexOf(':');
     var address =

@@ -8,6 +8,7 @@ import io.lumeo.storage.plan.TrashPlanner;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +45,11 @@ public final class VolumeTags {
   /// Separates a UUID from the ID of an [#attachment] in the name of an NBD export.
   public static final char ATTACHMENT_SEPARATOR = '#';
 
+  /// The destination in the [#lastBackup] tag of backups that no policy made.
+  public static final String MANUAL_BACKUPS = "manual";
+
+  private static final String BACKUP = "lumeo.backup=";
+  private static final String DRILL = "lumeo.drill=";
   private static final String FINGERPRINT = "lumeo.fingerprint=";
   private static final String SECTOR_SIZE = "lumeo.sector-size=";
   private static final String INCOMPLETE_COPY = "lumeo.arriving=";
@@ -247,6 +253,31 @@ public final class VolumeTags {
   public static Optional<String> copiedVolumeIn(Collection<String> tags) {
     return copiedFromIn(tags)
         .map(from -> from.substring(Math.max(from.lastIndexOf(':'), from.lastIndexOf('/')) + 1));
+  }
+
+  /// The tag of a volume that records its last good backup at one destination.
+  ///
+  /// @param takenAt the creation time of the snapshot that was backed up
+  public static String lastBackup(String destination, Instant takenAt) {
+    return BACKUP + destination + ":" + takenAt.getEpochSecond();
+  }
+
+  /// The time in the [#lastBackup] tag of one destination.
+  public static Optional<Instant> lastBackupIn(Collection<String> tags, String destination) {
+    return instantOf(BACKUP + destination + ":", tags);
+  }
+
+  /// The latest time in any [#lastBackup] tag.
+  public static Optional<Instant> lastBackupIn(Collection<String> tags) {
+    return tags.stream()
+        .filter(tag -> tag.startsWith(BACKUP))
+        .flatMap(tag -> instantOf(tag.substring(0, tag.indexOf(':') + 1), List.of(tag)).stream())
+        .max(Comparator.naturalOrder());
+  }
+
+  /// The tag of the temporary volume of a restore drill.
+  public static String drill(String owner) {
+    return DRILL + owner;
   }
 
   /// The tag of a copy whose source identifies its content by a checksum.

@@ -1,0 +1,43 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.cli.ByteSize;
+import io.lumeo.service.backup.RepositoryOptions;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options that supply a backup repository's password.
+class PasswordOptions {
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description = "File with the repository's password (default: $RESTIC_PASSWORD_FILE).")
+  @Nullable Path passwordFile;
+
+  @Option(
+      names = "--password-command",
+      paramLabel = "COMMAND",
+      description = "Shell command that prints the password (default: $RESTIC_PASSWORD_COMMAND).")
+  @Nullable String passwordCommand;
+
+  RepositoryOptions repository(String address, @Nullable ByteSize uploadLimit) {
+    return new RepositoryOptions(
+        address,
+        passwordFile,
+        passwordCommand,
+        uploadLimit == null ? null : uploadLimit.bytes(),
+        false);
+  }
+
+  /// The options of commands that only read.
+  static final class ReadOptions extends PasswordOptions {
+    @Option(
+        names = "--include-deleted",
+        description = "Also read what was deleted or overwritten in a versioned bucket.")
+    boolean includeDeleted;
+
+    RepositoryOptions repository(String address) {
+      return new RepositoryOptions(address, passwordFile, passwordCommand, null, includeDeleted);
+    }
+  }
+}

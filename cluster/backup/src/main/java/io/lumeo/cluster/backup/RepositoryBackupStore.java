@@ -1,0 +1,320 @@
+package io.lumeo.cluster.backup;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticIdList;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.copies.restic.SnapshotWriter;
+import io.lumeo.copies.restic.TreeNode;
+import io.lumeo.storage.StorageSystemException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Stores cluster backups in a restic repository, encrypted. Each is a snapshot with one file or
+/// directory, so `restic restore` produces what [LocalBackupStore] reads. Backups are published
+/// atomically and durably.
+final class RepositoryBackupStore implements ClusterBackupStore {
+  private static final String TAG = "lumeo.cluster-backup";
+  private static final int BLOB_BYTES = 1 << 20;
+
+  private final ResticRepository repository;
+
+  /// The files of the backups that were opened, by backup and path.
+  private final Map<String, Map<String, TreeNode>> opened = new HashMap<>();
+
+  /// Writes a file.
+  interface ContentWriter {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  interface RepositoryCall<T> {
+    T run() throws StorageSystemException;
+  }
+
+  RepositoryBackupStore(ResticRepository repository) {
+    this.repository = repository;
+  }
+
+  @Override
+  public String locationOf(String name) {
+    return repository.name() + "/" + name;
+  }
+
+  @Override
+  public List<String> names(ClusterBackupKind kind) throws IOException {
+    return List.copyOf(snapshots().keySet());
+  }
+
+  @Override
+  public byte[] readArchive(String name) throws IOException {
+    try (var in = contents(name).open(name)) {
+      return in.readAllBytes();
+    }
+  }
+
+  @Override
+  public BackupContents contents(String name) throws IOException {
+    var snapshot = snapshots().get(name);
+    if (snapshot == null) {
+      throw new StorageException.NotFound(
+          "%s has no backup named %s".formatted(repository.name(), name));
+    }
+    var blobs = call(() -> BlobReader.open(repository, ProgressMonitor.none()));
+    var files = new HashMap<String, TreeNode>();
+    for (var root : call(() -> blobs.readTree(snapshot.tree()))) {
+      collect(blobs, root, root.subtree() == null ? root.name() : "", files);
+    }
+    opened.put(name, files);
+    return new RepositoryContents(locationOf(name), blobs, files);
+  }
+
+  void putArchive(String name, byte[] content, Instant takenAt) throws IOException {
+    try (var pending = begin(ProgressMonitor.none())) {
+      pending.write(name, out -> out.write(content));
+      pending.commit(ClusterBackupKind.METADATA, name, takenAt);
+    }
+  }
+
+  PendingBackup begin(ProgressMonitor progress) throws IOException {
+    return new PendingBackup(call(() -> SnapshotWriter.open(repository, progress)));
+  }
+
+  /// Deletes backups and frees their data.
+  void delete(List<String> names, ProgressMonitor progress) throws IOException {
+    var ids =
+        snapshots().entrySet().stream()
+            .filter(entry -> names.contains(entry.getKey()))
+            .map(entry -> entry.getValue().id())
+            .toList();
+    if (!ids.isEmpty()) {
+      call(() -> {
+        repository.forget(ids);
+        return RepositoryPruner.prune(repository, progress);
+      });
+    }
+  }
+
+  static <T> T call(RepositoryCall<T> call) throws IOException {
+    try {
+      return call.run();
+    } catch (StorageSystemException failure) {
+      var text = failure.getMessage();
+      throw switch (failure) {
+        case StorageSystemException.NotFound _ -> new StorageException.NotFound(text);
+        case StorageSystemException.Refused _ -> new StorageException.InvalidArgument(text);
+        case StorageSystemException.Denied _ -> new StorageException.Denied(text);
+        case StorageSystemException.Busy _ -> new StorageException.Busy(text);
+        case StorageSystemException.OutOfSpace _ -> new StorageException.OutOfSpace(text);
+        case StorageSystemException.Unsupported _ -> new StorageException.Unsupported(text);
+        case StorageSystemException.Damaged _ -> new StorageException.Damaged(text, failure);
+        case StorageSystemException.Cancelled _ -> new InterruptedIOException(text);
+        case StorageSystemException.CommandFailed _,
+            StorageSystemException.Unreachable _,
+            StorageSystemException.TimedOut _,
+            StorageSystemException.StalePlan _,
+            StorageSystemException.PartiallyApplied _ ->
+            new StorageException.Failed(text, failure);
+      };
+    }
+  }
+
+  private Map<String, ResticSnapshot> snapshots() throws IOException {
+    var listing = call(repository::snapshots);
+    listing
+        .unreadable()
+        .values()
+        .forEach(message ->
+            System.getLogger(RepositoryBackupStore.class.getName())
+                .log(System.Logger.Level.WARNING, message));
+    var byName = new HashMap<String, ResticSnapshot>();
+    listing
+        .snapshots()
+        .forEach(snapshot -> snapshot.tag(TAG).ifPresent(name -> byName.put(name, snapshot)));
+    return byName;
+  }
+
+  private static void collect(
+      BlobReader blobs, TreeNode node, String path, Map<String, TreeNode> files)
+      throws IOException {
+    var subtree = node.subtree();
+    if (subtree == null) {
+      files.put(path, node);
+      return;
+    }
+    for (var child : call(() -> blobs.readTree(subtree))) {
+      collect(blobs, child, path.isEmpty() ? child.name() : path + "/" + child.name(), files);
+    }
+  }
+
+  private record RepositoryContents(String location, BlobReader blobs, Map<String, TreeNode> files)
+      implements BackupContents {
+    @Override
+    public InputStream open(String file) throws IOException {
+      var rest = node(file).content().iterator();
+      return new InputStream() {
+        private InputStream blob = new ByteArrayInputStream(new byte[0]);
+
+        @Override
+        public int read() throws IOException {
+          return current().read();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+          return length == 0 ? 0 : current().read(target, offset, length);
+        }
+
+        private InputStream current() throws IOException {
+          if (blob.available() == 0 && rest.hasNext()) {
+            blob = new ByteArrayInputStream(call(() -> blobs.readData(rest.next())));
+          }
+          return blob;
+        }
+      };
+    }
+
+    @Override
+    public long sizeBytes(String file) throws IOException {
+      return node(file).sizeBytes();
+    }
+
+    /// Each blob is verified when it is read.
+    @Override
+    public boolean matchesChecksum(String file, String sha256) {
+      return files.containsKey(file);
+    }
+
+    private TreeNode node(String file) throws NoSuchFileException {
+      var node = files.get(file);
+      if (node == null) {
+        throw new NoSuchFileException(location + "/" + file);
+      }
+      return node;
+    }
+  }
+
+  /// A backup that is being written. If it is closed before [#commit], the next one reuses its
+  /// data.
+  final class PendingBackup implements Closeable {
+    private final SnapshotWriter writer;
+
+    /// By directory, which is empty or one name.
+    private final Map<String, List<TreeNode>> files = new TreeMap<>(Map.of("", new ArrayList<>()));
+
+    private PendingBackup(SnapshotWriter writer) {
+      this.writer = writer;
+    }
+
+    /// Adds a file; nothing if `content` throws.
+    void write(String file, ContentWriter content) throws IOException {
+      var out = new BlobOutputStream(writer);
+      content.writeTo(out);
+      out.saveBlob();
+      add(file, out.sizeBytes, out.ids);
+    }
+
+    /// Reuses a file of a backup that was opened; returns false if its data is lost.
+    boolean link(String backup, String file) {
+      var node = opened.getOrDefault(backup, Map.of()).get(file);
+      if (node == null || !node.content().stream().allMatch(writer::reuse)) {
+        return false;
+      }
+      add(file, node.sizeBytes(), node.content());
+      return true;
+    }
+
+    void commit(ClusterBackupKind kind, String name, Instant takenAt) throws IOException {
+      call(() -> {
+        writer.awaitIds();
+        var top = new ArrayList<>(files.getOrDefault("", List.of()));
+        for (var directory : files.entrySet()) {
+          if (!directory.getKey().isEmpty()) {
+            top.add(
+                TreeNode.directory(
+                    directory.getKey(), writer.saveTree(directory.getValue(), takenAt)));
+          }
+        }
+        var root =
+            kind == ClusterBackupKind.METADATA
+                ? top
+                : List.of(TreeNode.directory(name, writer.saveTree(top, takenAt)));
+        return writer.commit(
+            writer.saveTree(root, takenAt),
+            takenAt,
+            ResticRepository.localHost(),
+            "/" + name,
+            List.of("lumeo", TAG + "=" + name));
+      });
+    }
+
+    @Override
+    public void close() throws IOException {
+      call(() -> {
+        writer.close();
+        return writer;
+      });
+    }
+
+    private void add(String file, long sizeBytes, List<ResticId> content) {
+      int slash = file.indexOf('/');
+      files
+          .computeIfAbsent(file.substring(0, Math.max(0, slash)), _ -> new ArrayList<>())
+          .add(TreeNode.file(file.substring(slash + 1), sizeBytes, content));
+    }
+  }
+
+  private static final class BlobOutputStream extends OutputStream {
+    private final SnapshotWriter writer;
+    private final ByteArrayOutputStream blob = new ByteArrayOutputStream();
+    private final List<ResticId> ids = new ResticIdList();
+    private long sizeBytes;
+
+    BlobOutputStream(SnapshotWriter writer) {
+      this.writer = writer;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      for (int done = 0; done < length; ) {
+        int part = Math.min(length - done, BLOB_BYTES - blob.size());
+        blob.write(bytes, offset + done, part);
+        done += part;
+        if (blob.size() == BLOB_BYTES) {
+          saveBlob();
+        }
+      }
+    }
+
+    void saveBlob() throws IOException {
+      if (blob.size() > 0) {
+        sizeBytes += blob.size();
+        call(() -> {
+          writer.save(blob.toByteArray(), ids::add);
+          return writer;
+        });
+        blob.reset();
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.OverlayDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.backup.BackupDevice;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.nbd.server.TemporaryNbdServer;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.TemporaryMount;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Serves a backup straight from its repository, until the caller's stop signal.
+///
+/// @param cacheBytes the size of the temporary file that caches downloaded data
+public record BackupAccessService(
+    LocalServiceContext context, RepositoryOptions options, long cacheBytes) {
+  /// The default of `cacheBytes`.
+  public static final long DEFAULT_CACHE_BYTES = 1L << 30;
+
+  /// Bounds the temporary file, and the heap for its page map.
+  private static final long MAX_WRITTEN_BYTES = 16L << 30;
+
+  /// Uses an image while it is open.
+  interface ImageAction {
+    void run(BlockDevice device, int sectorBytes) throws StorageSystemException, IOException;
+  }
+
+  /// Exports a backup over NBD.
+  ///
+  /// @param socket null for a temporary one
+  /// @param writable whether to accept writes, which are discarded at the end
+  /// @param onReady receives the NBD URI
+  /// @throws StorageSystemException if the repository cannot be opened or the backup does not exist
+  /// @throws IOException if the socket or a temporary file cannot be created
+  public void export(String name, @Nullable Path socket, boolean writable, Consumer<String> onReady)
+      throws StorageSystemException, IOException {
+    withImage(
+        name,
+        (device, _) -> {
+          try (var scratch = FileDevice.createTemporary(MAX_WRITTEN_BYTES);
+              var overlay = new OverlayDevice(device, scratch);
+              var server = TemporaryNbdServer.start(writable ? overlay : device, socket)) {
+            context.requester().stop().arm();
+            onReady.accept(server.address());
+            context.requester().stop().await();
+          }
+        });
+  }
+
+  /// Mounts a backup's file system read-only. Requires root.
+  ///
+  /// @param partition null if the volume has no partition table, or one partition
+  /// @throws StorageSystemException if the repository cannot be opened or the backup does not exist
+  /// @throws IOException if the backup has no such file system, or it cannot be mounted
+  public void mount(String name, Path mountPoint, @Nullable Integer partition, Runnable onReady)
+      throws StorageSystemException, IOException {
+    TemporaryMount.requireRoot();
+    withImage(
+        name,
+        (device, sectorBytes) -> {
+          context.requester().stop().arm();
+          var volumes = TemporaryMount.partitions(device, sectorBytes);
+          var chosen =
+              partition == null && volumes.size() == 1
+                  ? volumes.firstEntry().getValue()
+                  : volumes.get(Objects.requireNonNullElse(partition, 0));
+          if (chosen == null) {
+            throw new StorageException.InvalidArgument(
+                volumes.containsKey(0)
+                    ? "%s has no partitions; omit --partition".formatted(name)
+                    : "%s has partitions; choose one with --partition: %s"
+                        .formatted(
+                            name,
+                            volumes.entrySet().stream()
+                                .map(one ->
+                                    "%d (%s)"
+                                        .formatted(
+                                            one.getKey(),
+                                            HumanFormat.bytes(one.getValue().sizeBytes())))
+                                .collect(Collectors.joining(", "))));
+          }
+          try (var _ = TemporaryMount.open(chosen, name, mountPoint)) {
+            onReady.run();
+            context.requester().stop().await();
+          }
+        });
+  }
+
+  void withImage(String name, ImageAction action) throws StorageSystemException, IOException {
+    try (var store = options.openStore(context)) {
+      var repository = options.open(context, store);
+      var image =
+          BackupImage.open(
+              repository, BackupListing.read(repository).find(name), ProgressMonitor.none());
+      try (var cache = FileDevice.createTemporary(cacheBytes);
+          var device = new BackupDevice(image, cache)) {
+        action.run(device, image.sectorBytes());
+      }
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.SnapshotOperationResults;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Copies snapshots to any target that a user can name: a directory or a host.
+
+public record CopyTargetService(LocalServiceContext context) {
+
+  /// A local path with the extension of a disk image; the group is qemu's name for a format other
+  /// than raw.
+  private static final Pattern IMAGE = Pattern.compile("[^:]*\\.(?:img|raw|(qcow2|vdi|vhdx|vmdk))");
+
+  /// Copies a snapshot, or a new snapshot of a volume.
+  ///
+  /// @param target a directory, a configured name, or `HOST:GROUP/POOL`
+  /// @param name of the copy; null for that of the snapshot
+  /// @throws StorageSystemException if the source does not exist or the transfer fails
+  /// @throws IOException if the target is invalid or the audit log cannot be written
+  public SnapshotCopyReport copy(StorageAddress source, String target, @Nullable String name)
+      throws StorageSystemException, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
+
+    rejectImageFile(found, target);
+    var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
+    return copies()
+        .copy(found, SnapshotCopyDestination.parse(target, retry, context.locator()), name);
+  }
+
+  /// Compares the copies in a pool with their source snapshots.
+  ///
+  /// @throws StorageSystemException if the comparison fails
+  /// @throws IOException if the audit log cannot be written
+  public SnapshotOperationResults compare(StorageAddress source, String target)
+      throws StorageSystemException, IOException {
+
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
+    var retry = RemedyAction.COMPARE_COPIES.of(found.name());
+    return copies().compare(found, SnapshotCopyDestination.parse(target, retry, context.locator()));
+  }
+
+  private SnapshotCopyService copies() {
+    return new SnapshotCopyService(context, new HashSet<>());
+  }
+
+  /// A user who specifies `photos.img` expects a file, but would get a pool directory of that name.
+  private void rejectImageFile(ResolvedSnapshot found, String target) throws IOException {
+    var image = IMAGE.matcher(target);
+    if (!image.matches() || Files.isDirectory(Path.of(target))) {
+      return;
+    }
+    var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
+    throw new StorageException.InvalidArgument(
+        ("the target must be a pool, not an image file; append '/' for a pool directory, or"
+                + " create an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s"
+                + " | head -n 1)\" %s")
+            .formatted(
+                image.group(1) == null ? "raw" : image.group(1),
+                export.command(),
+                HumanFormat.shellQuote(target)));
+  }
+}

@@ -1,0 +1,184 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.SnapshotCopyRun;
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.copies.SectorSizes;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.service.local.LocalServiceContext;
+import io.lumeo.service.mount.TemporaryMount;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.vm.RangeChannelDevice;
+import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.RbdAddress;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Lists the files that differ between two snapshots or backups of a volume. It mounts each in turn
+/// and compares the files' metadata, so it reads no file's content. Requires root.
+///
+/// @param passwordFile for a backup; see [RepositoryOptions]
+public record SnapshotDiffService(
+    LocalServiceContext context, @Nullable Path passwordFile, @Nullable String passwordCommand) {
+  /// How a file differs.
+  public enum ChangeKind {
+    ADDED,
+    CHANGED,
+    DELETED
+  }
+
+  /// A file that differs.
+  ///
+  /// @param path from the root of its file system, after `N:` in partition N; that of a directory
+  ///   ends with a slash
+  public record FileChange(ChangeKind change, String path) {}
+
+  /// A path keeps a name's bytes even if they are not valid UTF-8.
+  private record FileKey(int partition, Path path, boolean isDirectory) {
+    @Override
+    public String toString() {
+      return (partition == 0 ? "/" : partition + ":/") + path + (isDirectory ? "/" : "");
+    }
+  }
+
+  /// Compares two snapshots. A file has changed if its inode, size, mode, owner, modification time
+  /// or change time has; a directory only by its mode or owner.
+  ///
+  /// @param from a snapshot, or `REPOSITORY:BACKUP`
+  /// @return sorted by path
+  /// @throws StorageSystemException if either does not exist or cannot be read
+  /// @throws IOException if the caller is not root, or either has no file system that can be
+  ///   mounted
+  public List<FileChange> diff(StorageAddress from, StorageAddress to)
+      throws StorageSystemException, IOException {
+    TemporaryMount.requireRoot();
+    context.requester().stop().arm();
+    var before = list(from);
+    var changes = new ArrayList<FileChange>();
+    list(to)
+        .forEach((file, state) -> {
+          var earlier = before.remove(file);
+          if (!state.equals(earlier)) {
+            changes.add(
+                new FileChange(
+                    earlier == null ? ChangeKind.ADDED : ChangeKind.CHANGED, file.toString()));
+          }
+        });
+    before
+        .keySet()
+        .forEach(file -> changes.add(new FileChange(ChangeKind.DELETED, file.toString())));
+    changes.sort(Comparator.comparing(FileChange::path));
+    return changes;
+  }
+
+  private Map<FileKey, String> list(StorageAddress address)
+      throws StorageSystemException, IOException {
+    var files = new HashMap<FileKey, String>();
+    BackupAccessService.ImageAction action =
+        (device, sectorBytes) -> list(address.toString(), device, sectorBytes, files);
+    if (isRepository(address.system())) {
+      var options =
+          new RepositoryOptions(address.system(), passwordFile, passwordCommand, null, false);
+      new BackupAccessService(context, options, BackupAccessService.DEFAULT_CACHE_BYTES)
+          .withImage(address.path(), action);
+    } else {
+      withSnapshot(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), action);
+    }
+    return files;
+  }
+
+  private static boolean isRepository(String system) {
+    return ObjectStores.isBucket(system)
+        || StorageAddress.directoryOf(system)
+            .filter(directory ->
+                Files.isDirectory(directory.resolve("keys"))
+                    && Files.isRegularFile(directory.resolve("config")))
+            .isPresent();
+  }
+
+  /// Ceph streams an image from its start for every backward seek, so QEMU reads that instead.
+  private static void withSnapshot(ResolvedSnapshot found, BackupAccessService.ImageAction action)
+      throws StorageSystemException, IOException {
+    SnapshotCopyRun.checkReadable(found.host());
+    var system = found.host().system();
+    var snapshot = found.snapshot();
+    int sectorBytes = SectorSizes.ofContent(system, snapshot);
+    var address = snapshot.attributes().address();
+    if (address != null && RbdAddress.parse(address).isPresent()) {
+      try (var attachment = TemporaryMount.attach(address);
+          var device = FileDevice.open(attachment.device(), FileDevice.AccessMode.READ_ONLY)) {
+        action.run(device, sectorBytes);
+      }
+      return;
+    }
+    var whole = List.of(new VolumeRange(0, snapshot.sizeBytes()));
+    try (var channel = system.open(snapshot.uuid(), whole, false)) {
+      var device = new RangeChannelDevice(channel, whole, _ -> {});
+      try {
+        action.run(device, sectorBytes);
+      } finally {
+        device.rethrowFailure();
+      }
+    }
+  }
+
+  private void list(String name, BlockDevice device, int sectorBytes, Map<FileKey, String> files)
+      throws IOException {
+    var partitions = TemporaryMount.partitions(device, sectorBytes);
+    int skipped = 0;
+    for (var partition : partitions.entrySet()) {
+      int number = partition.getKey();
+      try (var mount =
+          TemporaryMount.open(
+              partition.getValue(),
+              number == 0 ? name : "partition %d of %s".formatted(number, name),
+              null)) {
+        walk(mount.directory(), number, files);
+      } catch (StorageException.InvalidArgument noFileSystem) {
+        if (++skipped == partitions.size()) {
+          throw noFileSystem;
+        }
+        context.warn("skipped: " + noFileSystem.getMessage());
+      }
+    }
+  }
+
+  private void walk(Path root, int partition, Map<FileKey, String> files) throws IOException {
+    try (var paths = Files.walk(root)) {
+      for (var each = paths.skip(1).iterator(); each.hasNext(); ) {
+        if (context.requester().stop().isRequested()) {
+          throw new InterruptedIOException("interrupted");
+        }
+        var path = each.next();
+        boolean isDirectory = Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
+        var attributes =
+            Files.readAttributes(
+                path,
+                isDirectory
+                    ? "unix:mode,uid,gid"
+                    : "unix:mode,uid,gid,ino,size,lastModifiedTime,ctime",
+                LinkOption.NOFOLLOW_LINKS);
+        files.put(
+            new FileKey(partition, root.relativize(path), isDirectory),
+            new TreeMap<>(attributes).values().toString());
+      }
+    } catch (UncheckedIOException e) {
+      throw new StorageException.Failed("cannot list the files: " + e.getMessage(), e);
+    }
+  }
+}

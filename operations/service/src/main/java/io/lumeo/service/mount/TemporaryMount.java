@@ -1,0 +1,213 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.OverlayDevice;
+import io.lumeo.block.SliceDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.nbd.server.TemporaryNbdServer;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A device of this process, attached and mounted read-only until it is closed. Writes, such as a
+/// journal replay, go to a temporary file. Requires root. Not thread-safe.
+///
+/// Each has a directory named after its process. What a killed process leaves is removed when the
+/// next one starts.
+public final class TemporaryMount implements Closeable {
+  private static final DeviceAttacher DEVICES = DeviceAttacher.SYSTEM;
+  private static final FileSystemTools FILE_SYSTEMS = new FileSystemTools(DEVICES.tools());
+  private static final Path RECORDS = Path.of("/run/lumeo-temporary-mounts");
+  private static final Set<String> FILE_SYSTEM_TYPES =
+      Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "vfat", "exfat");
+
+  /// The largest XFS log.
+  private static final long SCRATCH_BYTES = 2L << 30;
+
+  private final Deque<Closeable> resources = new ArrayDeque<>();
+  private final Path record;
+  private Path directory;
+
+  private interface Step {
+    void run(TemporaryMount mount) throws IOException;
+  }
+
+  private TemporaryMount() throws IOException {
+    removeLeftovers();
+    record = Files.createTempDirectory(RECORDS, ProcessHandle.current().pid() + "-");
+    directory = record.resolve("mount");
+  }
+
+  /// Checks that the caller can mount.
+  ///
+  /// @throws StorageException.Denied if it is not root
+  public static void requireRoot() throws StorageException {
+    VolumeMounter.requireRoot();
+  }
+
+  /// The partitions of a device by their numbers; without a partition table, the device itself as
+  /// number 0.
+  ///
+  /// @throws IOException if the device cannot be attached or read
+  public static NavigableMap<Integer, BlockDevice> partitions(BlockDevice device, int sectorBytes)
+      throws IOException {
+    try (var attached = create(mount -> mount.serve(device))) {
+      var result =
+          DEVICES
+              .tools()
+              .run(
+                  "util-linux",
+                  List.of(
+                      "partx",
+                      "--noheadings",
+                      "--raw",
+                      "--sector-size",
+                      Integer.toString(sectorBytes),
+                      "--output",
+                      "NR,START,SECTORS",
+                      "-",
+                      attached.device().toString()));
+      // It fails on a device without a partition table.
+      var partitions = new TreeMap<Integer, BlockDevice>();
+      for (var line :
+          result
+              .output()
+              .lines()
+              .filter(text -> text.matches("\\d{1,9}( \\d{1,15}){2}"))
+              .toList()) {
+        var fields = line.split(" ", -1);
+        partitions.put(
+            Integer.valueOf(fields[0]),
+            new SliceDevice(
+                device,
+                Long.parseLong(fields[1]) * BlockDevice.SECTOR_BYTES,
+                Long.parseLong(fields[2]) * BlockDevice.SECTOR_BYTES));
+      }
+      return partitions.isEmpty() ? new TreeMap<>(Map.of(0, device)) : partitions;
+    }
+  }
+
+  /// Mounts the file system of a device.
+  ///
+  /// @param name of the device, for messages
+  /// @param mountPoint null for a private one
+  /// @throws StorageException.InvalidArgument if the device has no supported file system
+  public static TemporaryMount open(BlockDevice device, String name, @Nullable Path mountPoint)
+      throws IOException {
+    return create(mount -> {
+      mount.serve(device);
+      mount.mount(name, mountPoint);
+    });
+  }
+
+  /// Attaches a volume read-only by its address, without mounting it.
+  ///
+  /// @throws IOException if it cannot be attached
+  public static TemporaryMount attach(String address) throws IOException {
+    return create(
+        mount -> DEVICES.attach(mount.record.toString(), new VolumeSource(address, true)));
+  }
+
+  /// The block device.
+  ///
+  /// @throws IOException if the kernel's state cannot be read
+  public Path device() throws IOException {
+    return DEVICES.device(record.toString()).orElseThrow();
+  }
+
+  /// The mount point.
+  public Path directory() {
+    return directory;
+  }
+
+  /// Unmounts even if files are open; their reads then fail.
+  @Override
+  public void close() throws IOException {
+    try {
+      remove(record);
+    } finally {
+      while (!resources.isEmpty()) {
+        resources.pop().close();
+      }
+    }
+  }
+
+  private static TemporaryMount create(Step step) throws IOException {
+    var mount = new TemporaryMount();
+    try {
+      step.run(mount);
+      return mount;
+    } catch (IOException | RuntimeException e) {
+      try (mount) {
+        throw e;
+      }
+    }
+  }
+
+  private void serve(BlockDevice device) throws IOException {
+    var scratch = FileDevice.createTemporary(SCRATCH_BYTES);
+    resources.push(scratch);
+    var server =
+        TemporaryNbdServer.start(new OverlayDevice(device, scratch), record.resolve("nbd.sock"));
+    resources.push(server);
+    DEVICES.attach(record.toString(), new VolumeSource(server.address(), false));
+  }
+
+  /// The file system's author controls its modes, and what the kernel does after an error.
+  private void mount(String name, @Nullable Path mountPoint) throws IOException {
+    var type = FILE_SYSTEMS.probe(device()).orElse("no file system");
+    if (!FILE_SYSTEM_TYPES.contains(type)) {
+      throw new StorageException.InvalidArgument(
+          "%s contains %s, which Lumeo cannot mount".formatted(name, HumanFormat.sanitize(type)));
+    }
+    directory = Files.createDirectories(mountPoint == null ? directory : mountPoint);
+    FILE_SYSTEMS.mount(
+        device(),
+        type,
+        directory,
+        List.of(type.startsWith("ext") ? "ro,errors=remount-ro" : "ro", "nosuid", "nodev"));
+  }
+
+  private static void removeLeftovers() throws IOException {
+    try (var records = Files.list(Files.createDirectories(RECORDS))) {
+      for (var other : records.toList()) {
+        var pid = String.valueOf(other.getFileName()).split("-", 2)[0];
+        if (pid.matches("\\d{1,9}") && ProcessHandle.of(Long.parseLong(pid)).isEmpty()) {
+          DEVICES.abort(other.toString());
+          remove(other);
+        }
+      }
+    }
+  }
+
+  /// A device that is still in use loses its server, and a later call removes it.
+  private static void remove(Path record) throws IOException {
+    var device = DEVICES.device(record.toString());
+    for (var mount :
+        device.isEmpty() ? List.<MountTable.Entry>of() : MountTable.read().of(device.get())) {
+      DEVICES
+          .tools()
+          .runChecked("mount", List.of("umount", "--lazy", "--no-canonicalize", mount.directory()));
+    }
+    try {
+      DEVICES.detach(record.toString());
+    } catch (StorageException.Busy _) {
+      DEVICES.abort(record.toString());
+      return;
+    }
+    for (var file : List.of(record.resolve("mount"), record.resolve("nbd.sock"), record)) {
+      Files.deleteIfExists(file);
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.restic.BlobReader;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.TreeNode;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import java.util.List;
+
+/// The content of one backup. Thread-safe.
+public final class BackupImage {
+  static final String SUFFIX = ".img";
+
+  private final VolumeBackup backup;
+  private final BlobReader blobs;
+  private final ImageMetadata metadata;
+  private final SlotTable table;
+
+  private BackupImage(
+      VolumeBackup backup, BlobReader blobs, ImageMetadata metadata, SlotTable table) {
+    this.backup = backup;
+    this.blobs = blobs;
+    this.metadata = metadata;
+    this.table = table;
+  }
+
+  /// Reads the repository's index and the backup's list of blobs.
+  ///
+  /// @throws Damaged if the list is missing or damaged
+  public static BackupImage open(
+      ResticRepository repository, VolumeBackup backup, ProgressMonitor progress)
+      throws StorageSystemException {
+    return open(BlobReader.open(repository, progress), backup);
+  }
+
+  static BackupImage open(BlobReader blobs, VolumeBackup backup) throws StorageSystemException {
+    ImageLayout.of(backup.sizeBytes()).requireHeap();
+    try {
+      var files = blobs.readTree(ResticId.parse(backup.tree()).orElseThrow());
+      var json = blobs.readData(content(files, ImageMetadata.FILE).getFirst());
+      var metadata = JsonRecordMapper.fromStoredTree(Json.read("it", json), ImageMetadata.class);
+      var table =
+          SlotTable.fromContent(metadata.layout(), content(files, backup.volume() + SUFFIX))
+              .orElseThrow(
+                  () -> new InvalidJsonException("its image has the wrong number of blobs"));
+      return new BackupImage(backup, blobs, metadata, table);
+    } catch (InvalidJsonException e) {
+      throw new Damaged(
+          "backup %s is not valid (%s); restore it with restic, or with the version of Lumeo that created it"
+              .formatted(backup.name(), HumanFormat.sanitize(String.valueOf(e.getMessage()))));
+    } catch (Damaged e) {
+      throw damaged(backup, e);
+    }
+  }
+
+  public VolumeBackup backup() {
+    return backup;
+  }
+
+  /// The sector size that the content was written for, in bytes.
+  public int sectorBytes() {
+    return metadata.sectorBytes();
+  }
+
+  ImageMetadata metadata() {
+    return metadata;
+  }
+
+  ImageLayout layout() {
+    return table.layout();
+  }
+
+  SlotTable table() {
+    return table;
+  }
+
+  /// Downloads and verifies a slot.
+  byte[] read(int slot) throws StorageSystemException {
+    try {
+      var content = blobs.readData(table.get(slot));
+      if (content.length != layout().lengthBytes(slot)) {
+        throw new Damaged(
+            "the blob at byte %d has the wrong length".formatted(layout().offset(slot)));
+      }
+      return content;
+    } catch (Damaged e) {
+      throw damaged(backup, e);
+    }
+  }
+
+  private static List<ResticId> content(List<TreeNode> files, String name)
+      throws InvalidJsonException {
+    return files.stream()
+        .filter(file -> file.name().equals(name) && !file.content().isEmpty())
+        .map(TreeNode::content)
+        .findFirst()
+        .orElseThrow(() -> new InvalidJsonException("it has no file " + name));
+  }
+
+  private static Damaged damaged(VolumeBackup backup, Damaged cause) {
+    return new Damaged(
+        "backup %s is damaged: %s".formatted(backup.name(), cause.getMessage()),
+        cause,
+        RemedyAction.VERIFY_BACKUP.of().withInstruction("find an intact backup with '{command}'"));
+  }
+}

@@ -1,0 +1,90 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// The volume backups in a repository.
+///
+/// @param repository its display name
+/// @param backups oldest first
+/// @param unreadable an error message for each damaged snapshot file, by its ID
+public record BackupListing(
+    String repository, List<VolumeBackup> backups, Map<ResticId, String> unreadable) {
+  private static final Pattern ID_PREFIX = Pattern.compile("[0-9a-f]{4,64}");
+
+  /// Lists the backups, without the other snapshots in the repository.
+  ///
+  /// @throws StorageSystemException if the repository is inaccessible
+  public static BackupListing read(ResticRepository repository) throws StorageSystemException {
+    var listing = repository.snapshots();
+    return new BackupListing(
+        repository.name(), backupsIn(listing.snapshots()), listing.unreadable());
+  }
+
+  static List<VolumeBackup> backupsIn(List<ResticSnapshot> snapshots) {
+    return snapshots.stream().flatMap(snapshot -> VolumeBackup.of(snapshot).stream()).toList();
+  }
+
+  /// Finds a backup.
+  ///
+  /// @param name `VOLUME@SNAPSHOT`, `VOLUME@latest`, or the beginning of an ID
+  /// @throws NotFound if nothing matches
+  /// @throws Refused if several match, as when different volumes have had the name
+  /// @throws Damaged if it may be among the unreadable ones
+  public VolumeBackup find(String name) throws StorageSystemException {
+    var found =
+        backups.stream()
+            .filter(backup ->
+                backup.name().equals(name)
+                    || (ID_PREFIX.matcher(name).matches() && backup.id().startsWith(name)))
+            .toList();
+    if (found.isEmpty() && !unreadable.isEmpty()) {
+      throw new Damaged(
+          "cannot find %s because a backup is unreadable: %s; specify an ID, or forget the unreadable backup"
+              .formatted(HumanFormat.sanitize(name), unreadable.values().iterator().next()));
+    }
+    if (found.isEmpty()) {
+      var latest = new LinkedHashMap<String, VolumeBackup>();
+      backups.stream()
+          .filter(backup -> name.equals(backup.volume() + "@latest"))
+          .forEach(backup -> latest.put(backup.volumeUuid(), backup));
+      found = List.copyOf(latest.values());
+    }
+    if (found.isEmpty()) {
+      throw new NotFound(
+          "%s has no backup %s".formatted(repository, HumanFormat.sanitize(name)),
+          RemedyAction.LIST_BACKUPS
+              .of(repository)
+              .withInstruction("specify VOLUME@SNAPSHOT, VOLUME@latest or an ID from '{command}'"));
+    }
+    if (found.size() > 1) {
+      throw new Refused(
+          "%s is ambiguous; specify one of these IDs: %s"
+              .formatted(
+                  name,
+                  found.stream()
+                      .map(backup ->
+                          "%s (%s on %s, taken at %s)"
+                              .formatted(
+                                  backup.shortId(),
+                                  backup.name(),
+                                  backup.host(),
+                                  backup.takenAt().truncatedTo(ChronoUnit.SECONDS)))
+                      .collect(Collectors.joining(", "))));
+    }
+    return found.getFirst();
+  }
+}

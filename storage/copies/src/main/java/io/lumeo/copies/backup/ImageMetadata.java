@@ -1,0 +1,39 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.common.text.UnitFormat;
+import org.jspecify.annotations.Nullable;
+
+/// The content of `lumeo.json`, the second file of a backup.
+///
+/// @param format the version of this layout; [#FORMAT]
+/// @param sectorBytes the sector size that the content was written for
+/// @param unmodifiedBytes the total length of the snapshot's unmodified ranges, if they covered all
+///   its data; otherwise null. While that total stays the same, the snapshot equals the backup
+record ImageMetadata(
+    int format, long sizeBytes, int blobBytes, int sectorBytes, @Nullable Long unmodifiedBytes) {
+  static final String FILE = "lumeo.json";
+  static final int FORMAT = 1;
+
+  ImageMetadata {
+    if (format != FORMAT) {
+      throw new IllegalArgumentException(
+          "its format is %d, but this version of Lumeo reads %d".formatted(format, FORMAT));
+    }
+    if (sizeBytes <= 0
+        || sizeBytes > ImageLayout.MAX_SIZE_BYTES
+        || !isBlockSize(blobBytes)
+        || !isBlockSize(sectorBytes)) {
+      throw new IllegalArgumentException("a size is out of range");
+    }
+  }
+
+  ImageLayout layout() {
+    return new ImageLayout(sizeBytes, blobBytes);
+  }
+
+  private static boolean isBlockSize(int bytes) {
+    return Integer.bitCount(bytes) == 1
+        && bytes >= UnitFormat.SECTOR_BYTES
+        && bytes <= ImageLayout.MAX_BLOB_BYTES;
+  }
+}

@@ -1,0 +1,363 @@
+package io.lumeo.copies.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.copies.SectorSizes;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.SnapshotCopyResult;
+import io.lumeo.copies.TargetSpaceChecker;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.TaskPipeline;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.content.VolumeRangeChannel;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Restores a backup into a pool of any storage system, as a read-only snapshot. Not thread-safe.
+///
+/// It starts from the closest snapshot of the same volume in the pool, or from an interrupted
+/// attempt, and downloads only the slots whose checksums differ. The result is an incomplete copy
+/// until it has been read back and verified.
+public final class SnapshotDownloader {
+  /// The unit in which zeroes are left as holes.
+  private static final int BLOCK_BYTES = 64 << 10;
+
+  /// Bounds the data that is being downloaded.
+  private static final int IN_FLIGHT_BYTES = 32 << 20;
+
+  private static final byte[] ZEROES = new byte[BLOCK_BYTES];
+
+  private final BackupImage image;
+  private final VolumeBackup backup;
+  private final ImageLayout layout;
+  private final StorageSystem target;
+  private final Pool pool;
+  private final TargetSpaceChecker targetSpace;
+  private final ProgressMonitor progress;
+
+  /// The pool's snapshots and incomplete copies of the backup's volume.
+  private final List<Volume> relatives;
+
+  /// @param inventory the target's inventory
+  /// @param pool the target pool
+  public SnapshotDownloader(
+      BackupImage image,
+      StorageSystem target,
+      Inventory inventory,
+      Pool pool,
+      ProgressMonitor progress) {
+    this.image = image;
+    this.backup = image.backup();
+    this.layout = image.layout();
+    this.target = target;
+    this.pool = pool;
+    this.progress = progress;
+    targetSpace = new TargetSpaceChecker(target, pool);
+    relatives =
+        inventory.volumes().stream()
+            .filter(one -> one.pool().equals(pool.uuid()) && !VolumeTags.isInTrash(one.tags()))
+            .filter(one ->
+                (one.isSnapshot() || one.isIncompleteCopy())
+                    && backup.volumeUuid().equals(one.origin()))
+            .toList();
+  }
+
+  /// Restores the snapshot, unless the pool has it.
+  ///
+  /// @param name its name, unless a resumed download already has another
+  /// @throws StorageSystemException.OutOfSpace if it does not fit; thrown before the pool is full
+  public SnapshotCopyResult download(String name, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    for (var present : relatives) {
+      if (isComplete(present)
+          && isInstance(present)
+          && present.sizeBytes() >= layout.sizeBytes()
+          && differingSlots(present.uuid(), present.sizeBytes()).isEmpty()) {
+        return new SnapshotCopyResult(
+            present.uuid(), present.name(), 0, Optional.empty(), true, List.of());
+      }
+    }
+    for (var partial : relatives) {
+      if (partial.isIncompleteCopy()
+          && VolumeTags.contentIn(partial.tags()).equals(Optional.of(backup.tree()))) {
+        long fetched = partial.readOnly() ? 0 : resume(partial, applier);
+        if (sealAndVerify(partial.uuid(), applier)) {
+          return complete(partial.uuid(), partial.name(), fetched, Optional.empty(), applier);
+        }
+      }
+    }
+    var base = closestSnapshot();
+    var slots =
+        base.isPresent()
+            ? differingSlots(base.get().uuid(), base.get().sizeBytes())
+            : image.table().dataSlots();
+    targetSpace.check(layout.rangesOf(withData(slots)));
+    var tags =
+        sectorSizes()
+            .addTo(
+                List.of(
+                    VolumeTags.copiedFrom("backup", backup.volume()),
+                    VolumeTags.content(backup.tree())));
+    var copy =
+        begin(
+            new Change.BeginCopy(
+                pool.uuid(),
+                name,
+                layout.sizeBytes(),
+                base.map(Volume::uuid).orElse(null),
+                backup.snapshotUuid(),
+                backup.volumeUuid(),
+                backup.takenAt(),
+                tags),
+            applier);
+    if (base.isPresent()) {
+      extend(copy, base.get().sizeBytes(), applier);
+      zero(copy, slots);
+    }
+    long fetched = fetch(copy, slots);
+    requireMatch(sealAndVerify(copy, applier));
+    return complete(copy, name, fetched, base.map(Volume::name), applier);
+  }
+
+  /// Rehearses a restore on a new machine: downloads everything into a temporary volume, verifies
+  /// that, and deletes it.
+  ///
+  /// @param name of the temporary volume
+  /// @param tag marks it, so that the caller can find it after a crash
+  /// @return the bytes downloaded
+  /// @throws StorageSystemException if the restore fails
+  public long rehearse(String name, String tag, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    var slots = image.table().dataSlots();
+    targetSpace.check(layout.rangesOf(slots));
+    // Without the source's UUIDs, no copy or policy takes it for one of the volume's snapshots.
+    var unrelated = UUID.nameUUIDFromBytes((tag + backup.id()).getBytes(UTF_8)).toString();
+    var copy =
+        begin(
+            new Change.BeginCopy(
+                pool.uuid(),
+                name,
+                layout.sizeBytes(),
+                null,
+                unrelated,
+                unrelated,
+                backup.takenAt(),
+                new TreeSet<>(List.of(tag))),
+            applier);
+    try (var _ = (Cleanup) () -> applier.applyOrThrow(target, new Change.Purge(copy))) {
+      long fetched = fetch(copy, slots);
+      applier.applyOrThrow(target, new Change.SealCopy(copy));
+      requireMatch(differingSlots(copy, layout.sizeBytes()).isEmpty());
+      return fetched;
+    }
+  }
+
+  /// The sector sizes of the backup and of the target pool.
+  ///
+  /// @throws StorageSystemException if the target cannot be queried
+  public SectorSizes sectorSizes() throws StorageSystemException {
+    return new SectorSizes(image.sectorBytes(), target.sectorBytes(pool.uuid()));
+  }
+
+  private interface Cleanup extends AutoCloseable {
+    @Override
+    void close() throws StorageSystemException;
+  }
+
+  private static boolean isComplete(Volume snapshot) {
+    return snapshot.kind() == Volume.Kind.THIN_SNAPSHOT
+        && snapshot.readOnly()
+        && !snapshot.isIncompleteCopy();
+  }
+
+  /// Whether it is the snapshot that was backed up, or a copy of it.
+  private boolean isInstance(Volume snapshot) {
+    return VolumeTags.copySourceIn(snapshot.tags())
+            .orElse(snapshot.uuid())
+            .equals(backup.snapshotUuid())
+        || snapshot.uuid().equals(backup.snapshotUuid());
+  }
+
+  private Optional<Volume> closestSnapshot() {
+    return relatives.stream()
+        .filter(one -> isComplete(one) && one.sizeBytes() <= layout.sizeBytes())
+        .min(
+            Comparator.comparing(
+                one -> Duration.between(SnapshotCopier.takenAt(one), backup.takenAt()).abs()));
+  }
+
+  private String begin(Change.BeginCopy change, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    return applier.applyOrThrow(target, change).volumes().stream()
+        .filter(created -> !created.equals(change.base()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void extend(String copy, long currentBytes, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    if (currentBytes < layout.sizeBytes()) {
+      applier.applyOrThrow(
+          target, new Change.ExtendVolume(copy, layout.sizeBytes(), Change.FileSystemResize.LEAVE));
+    }
+  }
+
+  /// Not every system lists the mapped ranges of a writable volume, so all data slots are read.
+  private long resume(Volume partial, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    extend(partial.uuid(), partial.sizeBytes(), applier);
+    var dataSlots = image.table().dataSlots();
+    var slots =
+        differingSlots(
+            ranges -> target.open(partial.uuid(), ranges, true), layout.rangesOf(dataSlots));
+    var stale = (BitSet) slots.clone();
+    if (VolumeTags.copyBaseIn(partial.tags()).isPresent()) {
+      dataSlots.flip(0, layout.slots());
+      stale.or(dataSlots);
+    }
+    zero(partial.uuid(), stale);
+    return fetch(partial.uuid(), slots);
+  }
+
+  /// Deletes the copy if it differs from the backup.
+  private boolean sealAndVerify(String copy, SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    applier.applyOrThrow(target, new Change.SealCopy(copy));
+    boolean equal = differingSlots(copy, layout.sizeBytes()).isEmpty();
+    if (!equal) {
+      applier.applyOrThrow(target, new Change.Purge(copy));
+    }
+    return equal;
+  }
+
+  private void requireMatch(boolean equal) throws CommandFailed {
+    if (!equal) {
+      throw new CommandFailed(
+          "the data written to %s differs from backup %s; check the target's disks, then retry"
+              .formatted(target.name(), backup.name()));
+    }
+  }
+
+  private SnapshotCopyResult complete(
+      String copy,
+      String name,
+      long fetchedBytes,
+      Optional<String> base,
+      SnapshotCopier.ChangeApplier applier)
+      throws StorageSystemException {
+    applier.applyOrThrow(target, new Change.CompleteCopy(copy));
+    return new SnapshotCopyResult(copy, name, fetchedBytes, base, false, sectorSizes().warnings());
+  }
+
+  /// Compares a read-only snapshot with the backup.
+  private BitSet differingSlots(String snapshot, long sizeBytes) throws StorageSystemException {
+    var mapped =
+        target
+            .delta(snapshot, null)
+            .alignedToSectors(Math.min(sizeBytes, layout.sizeBytes()))
+            .written();
+    return differingSlots(ranges -> target.open(snapshot, ranges, false), mapped);
+  }
+
+  /// @param mapped the ranges of the volume that may not be zeroes
+  private BitSet differingSlots(SlotReader.RangeOpener volume, List<VolumeRange> mapped)
+      throws StorageSystemException {
+    var differing = image.table().dataSlots();
+    long totalBytes = VolumeRange.totalBytes(mapped);
+    try (var hashes = new TaskPipeline(4, progress)) {
+      SlotReader.read(
+          volume,
+          mapped,
+          layout,
+          done -> progress.report("verify", done, totalBytes),
+          (slot, content) ->
+              hashes.submit(() -> {
+                boolean differs = !ResticId.of(content).equals(image.table().get(slot));
+                return () -> differing.set(slot, differs);
+              }));
+      hashes.awaitAll();
+    }
+    return differing;
+  }
+
+  private BitSet withData(BitSet slots) {
+    var result = image.table().dataSlots();
+    result.and(slots);
+    return result;
+  }
+
+  private void zero(String copy, BitSet slots) throws StorageSystemException {
+    for (var batch : VolumeRange.batches(layout.rangesOf(slots))) {
+      try (var channel = target.open(copy, batch, true)) {
+        channel.zero();
+      }
+    }
+  }
+
+  /// Downloads slots that are zeroes in the copy, and returns their size. A batch consists of whole
+  /// slots, because its size is a multiple of every blob size.
+  private long fetch(String copy, BitSet slots) throws StorageSystemException {
+    var ranges = layout.rangesOf(withData(slots));
+    long totalBytes = VolumeRange.totalBytes(ranges);
+    var done = new AtomicLong();
+    for (var batch : VolumeRange.batches(ranges)) {
+      targetSpace.checkNow(batch);
+      try (var channel = target.open(copy, batch, true);
+          var downloads =
+              new TaskPipeline(Math.min(IN_FLIGHT_BYTES / layout.blobBytes(), 32), progress)) {
+        long position = 0;
+        for (int slot : layout.slotsOf(batch).stream().toArray()) {
+          long at = position;
+          downloads.submit(() -> {
+            var content = image.read(slot);
+            return () -> {
+              writeSparse(channel, at, content);
+              progress.report("restore", done.addAndGet(content.length), totalBytes);
+            };
+          });
+          position += layout.lengthBytes(slot);
+        }
+        downloads.awaitAll();
+      }
+    }
+    return totalBytes;
+  }
+
+  private static void writeSparse(VolumeRangeChannel channel, long position, byte[] content)
+      throws StorageSystemException {
+    for (int begin = 0; begin < content.length; ) {
+      int end = begin;
+      while (end < content.length
+          && end - begin < VolumeRangeChannel.MAX_IO_BYTES
+          && !isZeroBlock(content, end)) {
+        end = Math.min(content.length, end + BLOCK_BYTES);
+      }
+      if (end > begin) {
+        channel.write(position + begin, ByteBuffer.wrap(content).slice(begin, end - begin));
+      }
+      begin = end > begin ? end : begin + BLOCK_BYTES;
+    }
+  }
+
+  private static boolean isZeroBlock(byte[] content, int offset) {
+    int length = Math.min(BLOCK_BYTES, content.length - offset);
+    return Arrays.equals(content, offset, offset + length, ZEROES, 0, length);
+  }
+}

@@ -1,0 +1,271 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.SectorSizes;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.objects.ObjectLockRequest;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.SnapshotWriter;
+import io.lumeo.copies.restic.TreeNode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Backs up one snapshot of any storage system. Not thread-safe.
+///
+/// If the system still has a snapshot of the volume that is in the repository, only the slots that
+/// differ from it are read, and those whose blobs the repository has lost. The source is not
+/// modified.
+public final class SnapshotUploader {
+  /// The name of the storage system on this machine, if none is configured.
+  private static final String LOCAL = "local";
+
+  private final StorageSystem source;
+  private final Inventory inventory;
+  private final Volume snapshot;
+  private final ResticRepository repository;
+  private final ImageLayout firstLayout;
+
+  /// How to record a backup.
+  ///
+  /// @param name the snapshot name to record
+  /// @param policy see [VolumeBackup#policy]
+  /// @param retention the Object Lock to set on everything that the backup needs; or null
+  public record UploadOptions(
+      String name, @Nullable String policy, @Nullable ObjectLockRequest retention) {}
+
+  /// The result of an upload.
+  ///
+  /// @param readBytes read from the snapshot
+  /// @param sentBytes sent to the repository, after compression
+  /// @param base the name of the backup whose blobs were reused; null for a full backup
+  public record UploadResult(
+      VolumeBackup backup, long readBytes, long sentBytes, @Nullable String base) {}
+
+  /// @param table complete, except for the slots of `toRead`
+  private record UploadPlan(
+      SlotTable table,
+      List<VolumeRange> toRead,
+      @Nullable Long unmodifiedBytes,
+      @Nullable String base) {}
+
+  /// @param inventory the source's inventory, which contains the snapshot
+  /// @throws Refused if it is not a complete, read-only snapshot of at most 64 TiB
+  public SnapshotUploader(
+      StorageSystem source, Inventory inventory, Volume snapshot, ResticRepository repository)
+      throws Refused {
+    this(source, inventory, snapshot, repository, ImageLayout.of(snapshot.sizeBytes()));
+  }
+
+  SnapshotUploader(
+      StorageSystem source,
+      Inventory inventory,
+      Volume snapshot,
+      ResticRepository repository,
+      ImageLayout firstLayout)
+      throws Refused {
+    SnapshotCopier.checkImmutable(inventory, snapshot);
+    if (snapshot.sizeBytes() > ImageLayout.MAX_SIZE_BYTES) {
+      throw new Refused(
+          "%s is larger than %s, the limit for a backup; copy it to a pool instead"
+              .formatted(
+                  inventory.nameOf(snapshot), HumanFormat.bytes(ImageLayout.MAX_SIZE_BYTES)));
+    }
+    this.source = source;
+    this.inventory = inventory;
+    this.snapshot = snapshot;
+    this.repository = repository;
+    this.firstLayout = firstLayout;
+  }
+
+  /// The [host][VolumeBackup#host] of a system's backups.
+  public static String hostOf(StorageSystem system) {
+    return system.name().equals(LOCAL) ? ResticRepository.localHost() : system.name();
+  }
+
+  /// Computes the bytes that would be read, an upper bound for the bytes sent.
+  ///
+  /// @throws StorageSystemException if the source or the repository cannot be queried
+  public long dryRun() throws StorageSystemException {
+    try (var writer = SnapshotWriter.open(repository, ProgressMonitor.none())) {
+      return VolumeRange.totalBytes(plan(writer).toRead());
+    }
+  }
+
+  /// Creates the backup. If it exists, this only replaces its lost blobs and extends its retention.
+  ///
+  /// @throws Busy if the repository is locked exclusively
+  public UploadResult upload(UploadOptions options, ProgressMonitor progress)
+      throws StorageSystemException {
+    try (var writer = SnapshotWriter.open(repository, progress)) {
+      var plan = plan(writer);
+      var table = plan.table();
+      long readBytes = VolumeRange.totalBytes(plan.toRead());
+      SlotReader.read(
+          ranges -> source.open(snapshot.uuid(), ranges, false),
+          plan.toRead(),
+          table.layout(),
+          done -> progress.report("back up", done, readBytes),
+          (slot, content) -> writer.save(content, id -> table.set(slot, id)));
+      writer.awaitIds();
+      var volume = VolumeBackup.sanitizeName(SnapshotCopier.volumeName(inventory, snapshot));
+      var saved =
+          writer.commit(
+              saveTree(writer, plan, volume),
+              SnapshotCopier.takenAt(snapshot),
+              hostOf(source),
+              "/" + volume + BackupImage.SUFFIX,
+              tags(options, volume, table));
+      if (options.retention() != null) {
+        writer.retain(saved, options.retention());
+      }
+      return new UploadResult(
+          VolumeBackup.of(saved).orElseThrow(), readBytes, writer.sentBytes(), plan.base());
+    }
+  }
+
+  private UploadPlan plan(SnapshotWriter writer) throws StorageSystemException {
+    firstLayout.requireHeap();
+    var mapped =
+        source.delta(snapshot.uuid(), null).alignedToSectors(snapshot.sizeBytes()).written();
+    var unmodified = source.unmodifiedExtents(snapshot.uuid());
+    var unmodifiedBytes =
+        VolumeRange.subtract(mapped, unmodified).isEmpty()
+            ? Long.valueOf(VolumeRange.totalBytes(unmodified))
+            : null;
+    var base = base(writer).orElse(null);
+    if (base == null) {
+      return new UploadPlan(new SlotTable(firstLayout), mapped, unmodifiedBytes, null);
+    }
+    var layout = base.layout().resize(snapshot.sizeBytes());
+    var table = new SlotTable(layout);
+    var changed = changedSlots(base, layout);
+    var toRead = layout.slotsOf(mapped);
+    for (int slot = toRead.nextSetBit(0); slot >= 0; slot = toRead.nextSetBit(slot + 1)) {
+      if (!changed.get(slot)
+          && (base.table().isHole(slot) || writer.reuse(base.table().get(slot)))) {
+        table.set(slot, base.table().get(slot));
+        toRead.clear(slot);
+      }
+    }
+    return new UploadPlan(
+        table,
+        VolumeRange.intersect(mapped, layout.rangesOf(toRead)),
+        unmodifiedBytes,
+        base.backup().name());
+  }
+
+  /// The backup closest in time whose snapshot still exists and whose list of blobs is intact.
+  private Optional<BackupImage> base(SnapshotWriter writer) throws StorageSystemException {
+    var takenAt = SnapshotCopier.takenAt(snapshot);
+    var candidates =
+        BackupListing.backupsIn(writer.snapshots()).stream()
+            .filter(this::canBeBase)
+            .sorted(
+                Comparator.comparing(backup -> Duration.between(backup.takenAt(), takenAt).abs()))
+            .toList();
+    for (var backup : candidates) {
+      try {
+        var image = BackupImage.open(writer.reader(), backup);
+        return Optional.of(image)
+            .filter(_ ->
+                image.layout().resize(snapshot.sizeBytes()).blobBytes()
+                    == image.layout().blobBytes());
+      } catch (Damaged _) {
+        // Another base or a full backup is just as correct, and a verification reports the damage.
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean canBeBase(VolumeBackup backup) {
+    return inventory
+        .volume(backup.snapshotUuid())
+        .filter(base -> base.isSnapshot() && base.readOnly() && base.pool().equals(snapshot.pool()))
+        .filter(base -> SnapshotCopier.originOf(base).equals(SnapshotCopier.originOf(snapshot)))
+        .filter(base ->
+            base.sizeBytes() == backup.sizeBytes() && base.sizeBytes() <= snapshot.sizeBytes())
+        .isPresent();
+  }
+
+  /// The slots that may differ from the base's backup. Its snapshot may have been made writable and
+  /// modified since, which no delta shows.
+  private BitSet changedSlots(BackupImage base, ImageLayout layout) throws StorageSystemException {
+    var uuid = base.backup().snapshotUuid();
+    var changed = new BitSet();
+    if (!uuid.equals(snapshot.uuid())) {
+      var delta = source.delta(snapshot.uuid(), uuid);
+      changed.or(layout.slotsOf(delta.written()));
+      changed.or(layout.slotsOf(delta.emptied()));
+    }
+    var unmodified = source.unmodifiedExtents(uuid);
+    boolean lostNoData =
+        Objects.equals(base.metadata().unmodifiedBytes(), VolumeRange.totalBytes(unmodified));
+    var suspect =
+        lostNoData
+            ? source.delta(uuid, null).written()
+            : List.of(new VolumeRange(0, layout.sizeBytes()));
+    changed.or(layout.slotsOf(VolumeRange.subtract(suspect, unmodified)));
+    if (base.layout().sizeBytes() < layout.sizeBytes()) {
+      changed.set(layout.slotAt(base.layout().sizeBytes()), layout.slots());
+    }
+    return changed;
+  }
+
+  private ResticId saveTree(SnapshotWriter writer, UploadPlan plan, String volume)
+      throws StorageSystemException {
+    var layout = plan.table().layout();
+    for (int length : plan.table().holeLengths()) {
+      writer.save(new byte[length], _ -> {});
+    }
+    var metadata =
+        Json.write(
+            new ImageMetadata(
+                ImageMetadata.FORMAT,
+                layout.sizeBytes(),
+                layout.blobBytes(),
+                SectorSizes.ofContent(source, snapshot),
+                plan.unmodifiedBytes()));
+    writer.save(metadata, _ -> {});
+    return writer.saveTree(
+        List.of(
+            TreeNode.file(
+                volume + BackupImage.SUFFIX, layout.sizeBytes(), plan.table().toContent()),
+            TreeNode.file(ImageMetadata.FILE, metadata.length, List.of(ResticId.of(metadata)))),
+        SnapshotCopier.takenAt(snapshot));
+  }
+
+  private List<String> tags(UploadOptions options, String volume, SlotTable table) {
+    var values = new LinkedHashMap<String, Object>();
+    values.put(VolumeBackup.VOLUME, volume);
+    values.put(VolumeBackup.SNAPSHOT, VolumeBackup.sanitizeName(options.name()));
+    values.put(VolumeBackup.VOLUME_UUID, SnapshotCopier.originOf(snapshot));
+    values.put(VolumeBackup.SNAPSHOT_UUID, snapshot.uuid());
+    values.put(VolumeBackup.SIZE, snapshot.sizeBytes());
+    values.put(
+        VolumeBackup.DATA, VolumeRange.totalBytes(table.layout().rangesOf(table.dataSlots())));
+    if (options.policy() != null) {
+      values.put(VolumeBackup.POLICY, options.policy());
+    }
+    return Stream.concat(
+            Stream.of("lumeo"),
+            values.entrySet().stream().map(tag -> tag.getKey() + "=" + tag.getValue()))
+        .toList();
+  }
+}

@@ -1,0 +1,89 @@
+package io.lumeo.copies.backup;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.restic.ResticId;
+import io.lumeo.copies.restic.ResticSnapshot;
+import java.time.Instant;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The backup of a volume's snapshot: a restic snapshot with Lumeo's tags.
+///
+/// @param id the restic snapshot's ID, in hexadecimal
+/// @param host the host or storage system that had the volume
+/// @param takenAt the creation time of the volume's snapshot
+/// @param dataBytes the size without holes, before compression and deduplication
+/// @param policy the ID of the policy's backups that it belongs to; null for a manual backup
+/// @param tree the ID of its content, in hexadecimal
+public record VolumeBackup(
+    String id,
+    String host,
+    String volume,
+    String snapshot,
+    String volumeUuid,
+    String snapshotUuid,
+    Instant takenAt,
+    long sizeBytes,
+    long dataBytes,
+    @Nullable String policy,
+    String tree) {
+  static final String VOLUME = "lumeo.volume";
+  static final String SNAPSHOT = "lumeo.snapshot";
+  static final String VOLUME_UUID = "lumeo.volume-uuid";
+  static final String SNAPSHOT_UUID = "lumeo.snapshot-uuid";
+  static final String SIZE = "lumeo.size";
+  static final String DATA = "lumeo.data";
+  static final String POLICY = "lumeo.policy";
+
+  static final int SHORT_ID_LENGTH = 8;
+  private static final int MAX_NAME_LENGTH = 127;
+  private static final Pattern UUID = Pattern.compile("\\w[\\w+.:/-]{0,127}");
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
+
+  /// Reads the tags, and rejects values that are unsafe for a terminal or a volume's tags.
+  ///
+  /// @return empty if the snapshot is not the backup of a volume
+  public static Optional<VolumeBackup> of(ResticSnapshot snapshot) {
+    try {
+      return Optional.of(
+          new VolumeBackup(
+              snapshot.id().toString(),
+              HumanFormat.sanitize(snapshot.host()),
+              sanitizeName(snapshot.tag(VOLUME).orElseThrow()),
+              sanitizeName(snapshot.tag(SNAPSHOT).orElseThrow()),
+              snapshot.tag(VOLUME_UUID).filter(UUID.asMatchPredicate()).orElseThrow(),
+              snapshot.tag(SNAPSHOT_UUID).filter(UUID.asMatchPredicate()).orElseThrow(),
+              snapshot.time(),
+              snapshot.tag(SIZE).filter(NUMBER.asMatchPredicate()).map(Long::valueOf).orElseThrow(),
+              snapshot.tag(DATA).filter(NUMBER.asMatchPredicate()).map(Long::valueOf).orElseThrow(),
+              snapshot.tag(POLICY).map(VolumeBackup::sanitizeName).orElse(null),
+              snapshot.tree().toString()));
+    } catch (NoSuchElementException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// The display name: `photos@monday`.
+  public String name() {
+    return volume + "@" + snapshot;
+  }
+
+  /// The ID as restic shows it.
+  public String shortId() {
+    return id.substring(0, SHORT_ID_LENGTH);
+  }
+
+  /// The restic snapshot's ID.
+  public ResticId resticId() {
+    return ResticId.parse(id).orElseThrow();
+  }
+
+  /// Replaces the characters that a file name or tag cannot have.
+  static String sanitizeName(String name) {
+    var safe = name.replaceAll("^-|^$|[^\\w+.-]", "_");
+    return safe.substring(0, Math.min(safe.length(), MAX_NAME_LENGTH));
+  }
+}

@@ -1,0 +1,197 @@
+package io.lumeo.copies.objects;
+
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.TrustManagerFactory;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
+
+/// Configures the AWS SDK from the `AWS_*` and proxy variables, as the AWS CLI reads them. Where
+/// one is not set, the SDK's defaults apply: profiles, single sign-on, container and instance
+/// roles. No error message repeats a value that may hold a secret.
+final class AwsEnvironmentConfig {
+  private final Function<String, Optional<String>> environment;
+
+  AwsEnvironmentConfig(Function<String, Optional<String>> environment) {
+    this.environment = environment;
+  }
+
+  /// Creates the HTTP client.
+  SdkHttpClient httpClient() throws InvalidArgument {
+
+    var http =
+        Apache5HttpClient.builder()
+            .connectionTimeout(Duration.ofSeconds(10))
+            .socketTimeout(Duration.ofMinutes(1))
+            .proxyConfiguration(proxy());
+    if (usesTls()) {
+      trustManagers()
+          .ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
+    }
+    return http.build();
+  }
+
+  /// A builder with the credentials, region and endpoint set.
+  S3ClientBuilder clientBuilder() throws InvalidArgument {
+    var client = S3Client.builder().region(region());
+    credentials().map(StaticCredentialsProvider::create).ifPresent(client::credentialsProvider);
+    if (endpoint().isPresent()) {
+      client.endpointOverride(parseEndpoint(endpoint().get()));
+    }
+    // Servers other than Amazon's rarely have a DNS name for each bucket.
+    var standard = S3EndpointProvider.defaultProvider();
+    return client.endpointProvider(request ->
+        standard.resolveEndpoint(
+            request.toBuilder().forcePathStyle(request.endpoint() != null).build()));
+  }
+
+  private Optional<AwsCredentials> credentials() throws InvalidArgument {
+    var id = headerValue("AWS_ACCESS_KEY_ID");
+    var secret = environment.apply("AWS_SECRET_ACCESS_KEY");
+    var token = headerValue("AWS_SESSION_TOKEN");
+    if (id.isEmpty() || secret.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        token.isPresent()
+            ? AwsSessionCredentials.create(id.get(), secret.get(), token.get())
+            : AwsBasicCredentials.create(id.get(), secret.get()));
+  }
+
+  /// The SDK reads `http_proxy` itself, but not `https_proxy` for a plain HTTP proxy.
+  private ProxyConfiguration proxy() throws InvalidArgument {
+    var proxy = ProxyConfiguration.builder();
+    var variable = first("https_proxy", "HTTPS_PROXY");
+    if (usesTls() && variable.isPresent()) {
+      try {
+        var url = new URI(variable.get());
+        proxy.endpoint(
+            new URI(url.getScheme(), null, url.getHost(), url.getPort(), null, null, null));
+        var user = Objects.requireNonNullElse(url.getUserInfo(), "").split(":", 2);
+        if (user.length == 2) {
+          proxy.username(user[0]).password(user[1]);
+        }
+      } catch (URISyntaxException _) {
+        throw new InvalidArgument(
+            "https_proxy is not a URL; expected http://[USER:PASSWORD@]HOST:PORT");
+      }
+    }
+    first("no_proxy", "NO_PROXY")
+        .map(AwsEnvironmentConfig::hostPatterns)
+        .ifPresent(proxy::nonProxyHosts);
+    return proxy.build();
+  }
+
+  /// As in curl, an entry of `no_proxy` also covers its subdomains. The SDK matches whole names
+  /// only.
+  private static Set<String> hostPatterns(String noProxy) {
+    return Stream.of(noProxy.split("[,\\s]+"))
+        .map(entry -> entry.replaceFirst("^\\*?\\.", ""))
+        .filter(entry -> entry.matches("[\\w.:*-]+"))
+        .map(entry -> "(.+[.])?" + entry.replace(".", "[.]").replace("*", ".+"))
+        .collect(Collectors.toSet());
+  }
+
+  private boolean usesTls() {
+    return endpoint().filter(url -> url.startsWith("http:")).isEmpty();
+  }
+
+  private Optional<String> endpoint() {
+    return first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  }
+
+  /// Trusts only the certificates of `AWS_CA_BUNDLE`; empty to use the system's trust store.
+  private Optional<TrustManagerFactory> trustManagers() throws InvalidArgument {
+    var file = environment.apply("AWS_CA_BUNDLE");
+    if (file.isEmpty()) {
+      return Optional.empty();
+    }
+    try (var pem = new BufferedInputStream(Files.newInputStream(Path.of(file.get())))) {
+      var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+      trusted.load(null, null);
+      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+        trusted.setCertificateEntry("authority-" + trusted.size(), certificate);
+      }
+      var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init(trusted);
+      return Optional.of(factory);
+    } catch (IOException | GeneralSecurityException e) {
+      throw new InvalidArgument(
+          "cannot read AWS_CA_BUNDLE %s (%s); expected a PEM file of certificates"
+              .formatted(file.get(), e));
+    }
+  }
+
+  private static URI parseEndpoint(String endpoint) throws InvalidArgument {
+    try {
+      var url = new URI(endpoint);
+      if (endpoint.matches("https?://[^/@?#]+/?")
+          && url.getHost() != null
+          && url.getPort() < 65536) {
+        return url;
+      }
+    } catch (URISyntaxException _) {
+      // Rejected below with the same message.
+    }
+    throw new InvalidArgument(
+        "AWS_ENDPOINT_URL is invalid; expected https://HOST[:PORT] without credentials, a"
+            + " bucket or a path");
+  }
+
+  private Region region() throws InvalidArgument {
+    var region =
+        first("AWS_REGION", "AWS_DEFAULT_REGION").orElseGet(AwsEnvironmentConfig::regionOfProfile);
+    if (!region.matches("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?")) {
+      throw new InvalidArgument("AWS_REGION is invalid; expected a region such as eu-central-1");
+    }
+    return Region.of(region);
+  }
+
+  private static String regionOfProfile() {
+    try {
+      return new AwsProfileRegionProvider().getRegion().id();
+    } catch (SdkClientException _) {
+      return "us-east-1"; // the profile has none
+    }
+  }
+
+  /// A value that goes into a header.
+  private Optional<String> headerValue(String name) throws InvalidArgument {
+    var value = environment.apply(name);
+    if (value.isPresent() && !value.get().matches("\\p{Graph}+")) {
+      throw new InvalidArgument(
+          name + " contains a space, a line break or a non-ASCII character; set it again");
+    }
+    return value;
+  }
+
+  private Optional<String> first(String name, String other) {
+    return environment.apply(name).or(() -> environment.apply(other));
+  }
+}

@@ -1,0 +1,76 @@
+package io.lumeo.copies.objects;
+
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/// Opens the [ObjectStore] at an address: a directory, `s3://BUCKET/PREFIX`, or restic's
+/// `s3:[http[s]://]HOST[:PORT]/BUCKET/PREFIX`.
+public final class ObjectStores {
+
+  /// The schemes of URLs, and of restic's other backends.
+  private static final Pattern OTHER_SCHEME =
+      Pattern.compile("([a-z0-9]+://|(sftp|rest|rclone|b2|azure|gs|swift|s3):).*");
+
+  private ObjectStores() {}
+
+  /// Whether an address names a bucket.
+  public static boolean isBucket(String address) {
+    return address.startsWith("s3:");
+  }
+
+  /// Opens a store without contacting it.
+  ///
+  /// @param environment provides the `AWS_*` variables
+  /// @param uploads limits the rate of writes
+  /// @throws InvalidArgument if the address or a variable is malformed
+  public static ObjectStore open(
+      String address, Function<String, Optional<String>> environment, RateLimiter uploads)
+      throws InvalidArgument {
+    if (isBucket(address)) {
+      return openBucket(address, environment, uploads);
+    }
+    if (address.isEmpty() || OTHER_SCHEME.matcher(address).matches()) {
+      throw new InvalidArgument(
+          "unsupported repository address; specify a directory, s3://BUCKET/PREFIX or s3:https://HOST/BUCKET/PREFIX");
+    }
+    return new DirectoryObjectStore(Path.of(address).toAbsolutePath().normalize(), uploads);
+  }
+
+  /// Opens a read-only view of a versioned bucket with the oldest remaining version of every
+  /// object, including deleted ones.
+  ///
+  /// @throws StorageSystemException if the address is not a bucket, or its versions cannot be
+  ///   listed
+  public static ObjectStore openIncludingDeleted(
+      String address, Function<String, Optional<String>> environment)
+      throws StorageSystemException {
+    if (!isBucket(address)) {
+      throw new Unsupported("only a versioned S3 bucket keeps deleted objects");
+    }
+    var bucket = openBucket(address, environment, RateLimiter.unlimited());
+    try {
+      return new UndeletedBucketView(bucket);
+    } catch (StorageSystemException e) {
+      bucket.close();
+      throw e;
+    }
+  }
+
+  private static S3ObjectStore openBucket(
+      String address, Function<String, Optional<String>> environment, RateLimiter uploads)
+      throws InvalidArgument {
+    var url = BucketUrl.parse(address);
+    return S3ObjectStore.open(
+        url,
+        name ->
+            name.equals("AWS_ENDPOINT_URL_S3") && url.endpoint() != null
+                ? Optional.of(url.endpoint())
+                : environment.apply(name),
+        uploads);
+  }
+}

@@ -1,0 +1,79 @@
+package io.lumeo.copies.objects;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/// Limits the total rate at which several streams are read. Thread-safe.
+public final class RateLimiter {
+  /// The lowest limit. Slower uploads would run into request timeouts.
+  public static final long MIN_BYTES_PER_SECOND = 256 << 10;
+
+  private static final int STEP_BYTES = 64 << 10;
+
+  /// The time that a late reader may make up for.
+  private static final long BURST_NANOS = 100_000_000;
+
+  private final long bytesPerSecond;
+  private final LongSupplier nanos;
+  private final LongConsumer park;
+  private long dueNanos;
+
+  RateLimiter(long bytesPerSecond, LongSupplier nanos, LongConsumer park) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.nanos = nanos;
+    this.park = park;
+    dueNanos = nanos.getAsLong();
+  }
+
+  /// A limiter that never waits.
+  public static RateLimiter unlimited() {
+    return new RateLimiter(Long.MAX_VALUE, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  /// Creates a limiter.
+  ///
+  /// @throws InvalidArgument if the rate is below [#MIN_BYTES_PER_SECOND]
+  public static RateLimiter of(long bytesPerSecond) throws InvalidArgument {
+    if (bytesPerSecond < MIN_BYTES_PER_SECOND) {
+      throw new InvalidArgument(
+          "the upload limit is too low; specify at least %s per second"
+              .formatted(HumanFormat.bytes(MIN_BYTES_PER_SECOND)));
+    }
+    return new RateLimiter(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  /// Returns a stream whose bulk reads wait for their turn.
+  InputStream limit(InputStream source) {
+    return new FilterInputStream(source) {
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        int count = in.read(target, offset, Math.min(length, STEP_BYTES));
+        await(reserve(Math.max(0, count)));
+        return count;
+      }
+    };
+  }
+
+  private synchronized long reserve(int bytes) {
+    long now = nanos.getAsLong();
+    dueNanos =
+        now + Math.max(dueNanos - now, -BURST_NANOS) + bytes * 1_000_000_000L / bytesPerSecond;
+    return dueNanos;
+  }
+
+  private void await(long deadline) throws InterruptedIOException {
+    for (long left = deadline - nanos.getAsLong(); left > 0; left = deadline - nanos.getAsLong()) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("interrupted");
+      }
+      park.accept(left);
+    }
+  }
+}

@@ -1,0 +1,503 @@
+package io.lumeo.copies.objects;
+
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.xml.stream.XMLStreamException;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.retries.StandardRetryStrategy;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRetentionRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectLockRetention;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectRetentionRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/// An [ObjectStore] in a bucket of any S3 server, on the AWS SDK. The server is not trusted:
+/// responses are bounded in size and time. Thread-safe.
+final class S3ObjectStore implements ObjectStore {
+  private static final int MAX_ATTEMPTS = 7;
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final int MIN_BYTES_PER_SECOND = 32 << 10;
+  private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int MAX_ERROR_BYTES = 64 << 10;
+
+  /// Enough for 1,000 keys of 1,024 escaped characters.
+  private static final int MAX_PAGE_BYTES = 8 << 20;
+
+  /// A page has up to 1,000 objects.
+  private static final int MAX_PAGES = 5_000;
+
+  /// Bounds the memory of a listing, regardless of key lengths.
+  private static final long MAX_LISTING_BYTES = 2L << 30;
+
+  /// The heap size of a listed object, excluding its key.
+  private static final int ENTRY_OVERHEAD_BYTES = 100;
+
+  private static final Set<Integer> RETRIED_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
+  private static final Set<String> RETRIED_CODES =
+      Set.of(
+          "RequestTimeout",
+          "RequestTimeTooSkewed",
+          "OperationAborted",
+          "BadDigest",
+          "XAmzContentSHA256Mismatch");
+
+  private final BucketUrl location;
+  private final SdkHttpClient http;
+  private final S3Client client;
+  private final Duration timeout;
+
+  /// A version of an object.
+  record ObjectVersion(ObjectSummary object, String id) {}
+
+  /// @param timeout per attempt, excluding the transfer time on a slow link
+  S3ObjectStore(
+      BucketUrl location,
+      AwsEnvironmentConfig variables,
+      BackoffStrategy backoff,
+      Duration timeout,
+      RateLimiter uploads)
+      throws InvalidArgument {
+    this.location = location;
+    this.timeout = timeout;
+    var retries =
+        StandardRetryStrategy.builder()
+            .useClientDefaults(false)
+            .maxAttempts(MAX_ATTEMPTS)
+            .backoffStrategy(backoff)
+            .throttlingBackoffStrategy(backoff)
+            .circuitBreakerEnabled(false)
+            .retryOnException(S3ObjectStore::isTransient)
+            .build();
+    try {
+      var builder = variables.clientBuilder();
+      http = new RateLimitedHttpClient(variables.httpClient(), uploads);
+      client =
+          builder
+              .httpClient(http)
+              // Content-MD5 is the one checksum that every S3 server verifies.
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+              .overrideConfiguration(all ->
+                  all.retryStrategy(retries).addExecutionInterceptor(new ResponseSizeLimiter()))
+              .build();
+    } catch (SdkException | IllegalArgumentException e) {
+      throw new InvalidArgument(
+          "the AWS configuration is invalid (%s); correct the profile or the AWS_* variables"
+              .formatted(describe(e)));
+    }
+  }
+
+  /// Creates a client. Nothing is sent yet.
+  ///
+  /// @param environment the variables that take precedence over the AWS profile
+  /// @throws InvalidArgument if a variable or the profile is malformed
+  static S3ObjectStore open(
+      BucketUrl location, Function<String, Optional<String>> environment, RateLimiter uploads)
+      throws InvalidArgument {
+    var backoff =
+        BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(250), Duration.ofSeconds(20));
+    return new S3ObjectStore(
+        location, new AwsEnvironmentConfig(environment), backoff, TIMEOUT, uploads);
+  }
+
+  @Override
+  public String name() {
+    return location.toString();
+  }
+
+  @Override
+  public void put(String key, byte[] content) throws StorageSystemException {
+    var request =
+        PutObjectRequest.builder()
+            .bucket(location.bucket())
+            .key(location.prefix() + key)
+            .contentMD5(md5(content))
+            .overrideConfiguration(limits(content.length, 0));
+    try {
+      client.putObject(request.build(), RequestBody.fromBytes(content));
+    } catch (RuntimeException e) {
+      throw failure("write " + key, e);
+    }
+  }
+
+  @Override
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageSystemException {
+    return get(key, null, null, maxBytes);
+  }
+
+  @Override
+  public Optional<byte[]> getRange(String key, long offset, int lengthBytes)
+      throws StorageSystemException {
+    return get(key, null, offset, lengthBytes);
+  }
+
+  /// @param version null for the current one
+  /// @param offset null for the whole object
+  Optional<byte[]> get(String key, @Nullable String version, @Nullable Long offset, int maxBytes)
+      throws StorageSystemException {
+    var request =
+        GetObjectRequest.builder()
+            .bucket(location.bucket())
+            .key(location.prefix() + key)
+            .versionId(version)
+            .range(offset == null ? null : "bytes=%d-%d".formatted(offset, offset + maxBytes - 1))
+            .overrideConfiguration(limits(0, maxBytes));
+
+    try {
+      var content = client.getObjectAsBytes(request.build()).asByteArrayUnsafe();
+      if (content.length > maxBytes) {
+        throw new ResponseSizeLimiter.ExceededException();
+      }
+      return Optional.of(content);
+    } catch (NoSuchKeyException _) {
+      return Optional.empty();
+    } catch (RuntimeException e) {
+      if (e instanceof S3Exception response && response.statusCode() == RANGE_NOT_SATISFIABLE) {
+        return Optional.of(new byte[0]);
+      }
+      throw failure("read " + key, e);
+    }
+  }
+
+  @Override
+  public List<ObjectSummary> list(String directory) throws StorageSystemException {
+    var objects = new ArrayList<ObjectSummary>();
+    var request =
+        ListObjectsV2Request.builder()
+            .bucket(location.bucket())
+            .prefix(location.prefix() + directory)
+            .overrideConfiguration(limits(0, MAX_PAGE_BYTES));
+    for (var listing = new Listing(directory); ; ) {
+      var page = call("list objects", () -> client.listObjectsV2(request.build()));
+      for (var object : page.contents()) {
+        objects.add(listing.accept(object.key(), object.size(), object.lastModified()));
+      }
+      if (listing.isComplete(page.isTruncated(), page.nextContinuationToken())) {
+        return objects;
+      }
+      request.continuationToken(page.nextContinuationToken());
+    }
+  }
+
+  /// The oldest version of each object that is not a delete marker. The versions of a key are
+  /// listed newest first.
+  NavigableMap<String, ObjectVersion> listOldestVersions() throws StorageSystemException {
+    var versions = new TreeMap<String, ObjectVersion>();
+
+    var request =
+        ListObjectVersionsRequest.builder()
+            .bucket(location.bucket())
+            .prefix(location.prefix())
+            .overrideConfiguration(limits(0, MAX_PAGE_BYTES));
+    for (var listing = new Listing(""); ; ) {
+      var page = call("list object versions", () -> client.listObjectVersions(request.build()));
+      for (var version : page.versions()) {
+        var object = listing.accept(version.key(), version.size(), version.lastModified());
+        versions.put(object.key(), new ObjectVersion(object, version.versionId()));
+      }
+      if (listing.isComplete(page.isTruncated(), page.nextKeyMarker())) {
+        return versions;
+      }
+      request.keyMarker(page.nextKeyMarker()).versionIdMarker(page.nextVersionIdMarker());
+    }
+  }
+
+  @Override
+  public Retainer retainer(ObjectLockRequest retention) throws StorageSystemException {
+    var versions = listOldestVersions();
+    return key ->
+        retain(
+            key,
+            Optional.ofNullable(versions.get(key))
+                .orElseThrow(() ->
+                    new StorageSystemException.Damaged("%s/%s is missing".formatted(name(), key)))
+                .id(),
+            retention);
+  }
+
+  /// A server refuses to shorten a retention, so after a refusal the present one is checked.
+  private void retain(String key, String version, ObjectLockRequest retention)
+      throws StorageSystemException {
+    var request =
+        PutObjectRetentionRequest.builder()
+            .bucket(location.bucket())
+            .key(location.prefix() + key)
+            .versionId(version)
+            .retention(
+                ObjectLockRetention.builder()
+                    .mode(retention.mode().name())
+                    .retainUntilDate(retention.until())
+                    .build())
+            .overrideConfiguration(limits(0, 0));
+    try {
+      client.putObjectRetention(request.build());
+    } catch (RuntimeException e) {
+      if (isTransient(e) || !isRetained(key, version, retention)) {
+        throw e instanceof S3Exception response && code(response).equals("InvalidRequest")
+            ? new Unsupported(
+                "cannot lock %s in %s; use a bucket that has Object Lock enabled, and keep to one lock mode"
+                    .formatted(key, name()))
+            : failure("lock " + key, e);
+      }
+    }
+  }
+
+  @Override
+  public void delete(String key) throws StorageSystemException {
+    var request =
+        DeleteObjectRequest.builder()
+            .bucket(location.bucket())
+            .key(location.prefix() + key)
+            .overrideConfiguration(limits(0, 0));
+    try {
+      client.deleteObject(request.build());
+    } catch (NoSuchKeyException _) {
+      // It is already gone.
+    } catch (RuntimeException e) {
+      throw failure("delete " + key, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    http.close();
+  }
+
+  private boolean isRetained(String key, String version, ObjectLockRequest wanted) {
+    var request =
+        GetObjectRetentionRequest.builder()
+            .bucket(location.bucket())
+            .key(location.prefix() + key)
+            .versionId(version)
+            .overrideConfiguration(limits(0, 0));
+    try {
+      var present = client.getObjectRetention(request.build()).retention();
+      return present != null
+          && present.retainUntilDate() != null
+          && !present.retainUntilDate().isBefore(wanted.until())
+          && (wanted.mode() == ObjectLockRequest.Mode.GOVERNANCE
+              || wanted.mode().name().equals(present.modeAsString()));
+    } catch (SdkException _) {
+      return false; // the caller reports the original refusal
+    }
+  }
+
+  /// Validates and bounds the pages of one listing.
+  private final class Listing {
+    private final String directory;
+    private int pages;
+    private long objects;
+    private long bytes;
+
+    Listing(String directory) {
+      this.directory = directory;
+    }
+
+    ObjectSummary accept(@Nullable String key, @Nullable Long size, @Nullable Instant modifiedAt)
+        throws CommandFailed {
+      if (key == null || size == null || modifiedAt == null) {
+        throw invalidListing("an object has no key, size or time");
+      }
+      if (!key.startsWith(location.prefix() + directory)) {
+        throw invalidListing("it has a key outside the requested prefix");
+      }
+      objects++;
+      bytes += ENTRY_OVERHEAD_BYTES + 2L * key.length();
+      return new ObjectSummary(key.substring(location.prefix().length()), size, modifiedAt);
+    }
+
+    /// The SDK's paginator would accept a listing that is cut short, and data in use would be
+    /// pruned.
+    boolean isComplete(@Nullable Boolean truncated, @Nullable String next) throws CommandFailed {
+      if (Boolean.FALSE.equals(truncated)) {
+        return true;
+      }
+      if (next == null) {
+        throw invalidListing("it is not marked as complete, but has no continuation token");
+      }
+      if (++pages == MAX_PAGES || bytes >= MAX_LISTING_BYTES) {
+        throw new CommandFailed(
+            "the listing of %s/%s is still incomplete after %d objects; use another prefix"
+                .formatted(name(), directory, objects));
+      }
+      return false;
+    }
+  }
+
+  private <T> T call(String action, Supplier<T> request) throws StorageSystemException {
+    try {
+      return request.get();
+    } catch (RuntimeException e) {
+      throw failure(action, e);
+    }
+  }
+
+  private AwsRequestOverrideConfiguration limits(long sentBytes, int maxBytes) {
+    int limit = Math.max(maxBytes, MAX_ERROR_BYTES);
+    return AwsRequestOverrideConfiguration.builder()
+        .putExecutionAttribute(ResponseSizeLimiter.MAX_BYTES, limit)
+        .apiCallAttemptTimeout(timeout.plusSeconds((sentBytes + maxBytes) / MIN_BYTES_PER_SECOND))
+        .build();
+  }
+
+  private static String md5(byte[] content) {
+    try {
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("MD5 is not available in this JDK", e);
+    }
+  }
+
+  private StorageSystemException failure(String action, RuntimeException error) {
+    var context = "cannot %s in %s: ".formatted(action, name());
+    if (Thread.currentThread().isInterrupted()) {
+      return new Cancelled(context + "interrupted");
+    }
+    if (error instanceof S3Exception response) {
+      return serverError(context, response);
+    }
+    var causes = causes(error);
+    var reason = describe(causes.getLast());
+    if (causes.stream().anyMatch(ResponseSizeLimiter.ExceededException.class::isInstance)) {
+      return new StorageSystemException.Damaged(
+          context
+              + "the response is larger than the object that Lumeo wrote; check who else"
+              + " writes to the bucket");
+    }
+    if (isUntrusted(error)) {
+      return new Denied(
+          context
+              + ("the server's certificate is not trusted (%s); for a private CA, set"
+                      + " AWS_CA_BUNDLE to its PEM file")
+                  .formatted(reason));
+    }
+    if (isTransient(error)) {
+      return new Unreachable(
+          context + reason + "; check AWS_ENDPOINT_URL and the network, then try again");
+    }
+    if (causes.stream().anyMatch(XMLStreamException.class::isInstance)) {
+      return invalidListing(reason);
+    }
+    return new Denied(
+        context
+            + reason
+            + "; export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or choose a profile with AWS_PROFILE");
+  }
+
+  /// Unlike the SDK's default, this retries a damaged upload, and not an untrusted certificate.
+  private static boolean isTransient(Throwable error) {
+    if (error instanceof S3Exception response) {
+      return RETRIED_STATUSES.contains(response.statusCode())
+          || RETRIED_CODES.contains(code(response));
+    }
+    return !isUntrusted(error)
+        && causes(error).stream()
+            .anyMatch(e -> e instanceof IOException || e instanceof ApiCallAttemptTimeoutException);
+  }
+
+  private static boolean isUntrusted(Throwable error) {
+    return causes(error).stream()
+        .anyMatch(
+            e -> e instanceof CertificateException || e instanceof SSLPeerUnverifiedException);
+  }
+
+  private static List<Throwable> causes(Throwable error) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).toList();
+  }
+
+  private static String describe(Throwable error) {
+    return HumanFormat.sanitize(
+        Objects.requireNonNullElse(error.getMessage(), "the connection was closed"));
+  }
+
+  /// The S3 error code; empty if there is none, as in a proxy's response.
+  private static String code(S3Exception response) {
+    var code = response.awsErrorDetails().errorCode();
+    return code != null && code.matches("[A-Za-z0-9.]{1,64}") ? code : "";
+  }
+
+  /// Leaves out the server's message, which can repeat the request with its session token.
+  private static StorageSystemException serverError(String context, S3Exception response) {
+    var message =
+        context
+            + "the server returned %d %s".formatted(response.statusCode(), code(response)).strip()
+            + "; ";
+    if (isTransient(response) && !response.isClockSkewException()) {
+      return new Unreachable(
+          message + "the request failed %d times; try again later".formatted(MAX_ATTEMPTS));
+    }
+    return switch (code(response)) {
+      case "NoSuchBucket" -> new NotFound(message + "create the bucket first, with any S3 client");
+      case "InvalidAccessKeyId" ->
+          new Denied(message + "check AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL");
+      case "SignatureDoesNotMatch" -> new Denied(message + "check AWS_SECRET_ACCESS_KEY");
+      case "ExpiredToken", "InvalidToken" ->
+          new Denied(message + "renew AWS_SESSION_TOKEN and its access key");
+      case "RequestTimeTooSkewed" -> new Denied(message + "correct this machine's clock");
+      case "AccessDenied" ->
+          new Denied(message + "use a key that has this permission for the prefix");
+      case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed" ->
+          new InvalidArgument(
+              message
+                  + "set AWS_REGION to "
+                  + HumanFormat.sanitize(
+                      response
+                          .awsErrorDetails()
+                          .sdkHttpResponse()
+                          .firstMatchingHeader("x-amz-bucket-region")
+                          .orElse("the bucket's region")));
+      case "InvalidObjectState" ->
+          new CommandFailed(message + "restore the object from archive storage first");
+      case "" -> new CommandFailed(message + "check that AWS_ENDPOINT_URL points to an S3 server");
+      default -> new CommandFailed(message + "see the provider's documentation for this error");
+    };
+  }
+
+  private CommandFailed invalidListing(String reason) {
+    return new CommandFailed(
+        "%s returned an invalid listing (%s); check that AWS_ENDPOINT_URL points to an S3 server"
+            .formatted(name(), reason));
+  }
+}

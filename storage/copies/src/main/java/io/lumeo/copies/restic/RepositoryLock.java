@@ -1,0 +1,213 @@
+package io.lumeo.copies.restic;
+
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// A lock file in restic's format. Any number of processes can hold a shared lock, or one an
+/// exclusive lock. Thread-safe.
+///
+/// A process writes its lock and then reads all others, so of two that conflict, at least one gives
+/// up. A stale lock is deleted, never ignored, so its holder notices at the next renewal. restic's
+/// own locks never become stale, because restic 0.14 would not notice.
+final class RepositoryLock implements AutoCloseable {
+  static final Duration RENEW_AFTER = Duration.ofMinutes(5);
+  static final Duration STALE_AFTER = Duration.ofMinutes(30);
+
+  private static final int MAX_SCANS = 5;
+
+  /// Lumeo's addition to the lock; see [LocalProcess#PID_SCOPE].
+  private static final String PID_SCOPE = "lumeo_pid_scope";
+
+  private final ResticRepository repository;
+  private final boolean exclusive;
+  private ResticId id;
+  private Instant renewedAt;
+  private boolean isLost;
+  private boolean isClosed;
+
+  /// Renews the lock while the holder waits for a slow source.
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory());
+
+  private record Holder(boolean exclusive, String host, int pid, String pidScope) {
+    static final Holder UNKNOWN = new Holder(true, "an unknown host", 0, "unknown");
+
+    static Holder read(@Nullable Object json) throws InvalidJsonException {
+      return new Holder(
+          Objects.equals(Json.at(json, "exclusive"), true),
+          ResticJson.textOrEmpty(json, "hostname"),
+          ResticJson.number(json, "pid"),
+          ResticJson.textOrEmpty(json, PID_SCOPE));
+    }
+
+    boolean isRestic() {
+      return pidScope.isEmpty();
+    }
+
+    boolean isDead() {
+      return pidScope.equals(LocalProcess.PID_SCOPE) && ProcessHandle.of(pid).isEmpty();
+    }
+  }
+
+  private RepositoryLock(ResticRepository repository, boolean exclusive)
+      throws StorageSystemException {
+    this.repository = repository;
+    this.exclusive = exclusive;
+    renewedAt = repository.now();
+    id = write(renewedAt);
+    try {
+      checkOthers();
+    } catch (StorageSystemException failure) {
+      try (var _ = this) {
+        throw failure;
+      }
+    }
+  }
+
+  static RepositoryLock shared(ResticRepository repository) throws StorageSystemException {
+    return new RepositoryLock(repository, false).startTimer();
+  }
+
+  static RepositoryLock exclusive(ResticRepository repository) throws StorageSystemException {
+    return new RepositoryLock(repository, true).startTimer();
+  }
+
+  /// Fails if the lock is lost, without a request unless a renewal is due.
+  synchronized void renewIfDue() throws StorageSystemException {
+    if (isLost || Duration.between(renewedAt, repository.now()).abs().compareTo(RENEW_AFTER) >= 0) {
+      renew();
+    }
+  }
+
+  /// Confirms that the lock has been held without interruption.
+  synchronized void renew() throws StorageSystemException {
+    var now = repository.now();
+    var previous = FileKind.LOCK.key(id);
+    var next = write(now);
+    isLost |= repository.store().getRange(previous, 0, 1).isEmpty();
+    id = next;
+    renewedAt = now;
+    repository.store().delete(previous);
+    if (isLost) {
+      throw new Busy(
+          "the lock on %s has expired or was removed; run the command again"
+              .formatted(repository.name()));
+    }
+  }
+
+  /// Also works on an interrupted thread, or a cancelled operation would leave its lock.
+  @Override
+  public synchronized void close() throws StorageSystemException {
+    isClosed = true;
+    timer.shutdown();
+
+    boolean interrupted = Thread.interrupted();
+    try {
+      repository.store().delete(FileKind.LOCK.key(id));
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private RepositoryLock startTimer() {
+    var _ = timer.scheduleWithFixedDelay(this::renewInBackground, 1, 1, TimeUnit.MINUTES);
+    return this;
+  }
+
+  private synchronized void renewInBackground() {
+    try {
+      if (!isClosed && !isLost) {
+        renewIfDue();
+      }
+    } catch (StorageSystemException _) {
+      // The renewal stays due or the lock is lost, so the holder's own next call fails or succeeds
+      // in its place.
+    }
+  }
+
+  private ResticId write(Instant now) throws StorageSystemException {
+    return repository.save(
+        FileKind.LOCK,
+        Map.of(
+            "time",
+            now,
+            "exclusive",
+            exclusive,
+            "hostname",
+            LocalProcess.HOST,
+            "username",
+            LocalProcess.USER,
+            "pid",
+            ProcessHandle.current().pid(),
+            PID_SCOPE,
+            LocalProcess.PID_SCOPE));
+  }
+
+  /// A lock that is gone may have been renewed under another name, so the locks are listed again.
+  private void checkOthers() throws StorageSystemException {
+    for (int scan = 0; scan < MAX_SCANS; scan++) {
+      if (scanOthers()) {
+        return;
+      }
+    }
+    throw new Busy("the locks of %s keep changing; try again later".formatted(repository.name()));
+  }
+
+  /// Ages are measured by the store's clock, so the hosts' clocks need not agree.
+  private boolean scanOthers() throws StorageSystemException {
+    var locks = repository.list(FileKind.LOCK);
+    var own = locks.remove(id);
+    if (own == null) {
+      throw new CommandFailed(
+          "%s does not list a lock that was just written; use a store with consistent listings"
+              .formatted(repository.name()));
+    }
+    boolean complete = true;
+    for (var other : locks.entrySet()) {
+      var holder = holder(other.getKey()).orElse(null);
+      if (holder == null) {
+        complete = false;
+      } else if (holder.isDead()
+          || (!holder.isRestic()
+              && other.getValue().modifiedAt().plus(STALE_AFTER).isBefore(own.modifiedAt()))) {
+        repository.store().delete(other.getValue().key());
+        complete = false;
+      } else if (exclusive || holder.exclusive()) {
+        throw new Busy(
+            "%s is locked by process %d on %s; try again when it has finished; if it has died, %s"
+                .formatted(
+                    repository.name(),
+                    holder.pid(),
+                    HumanFormat.sanitize(holder.host()),
+                    holder.isRestic()
+                        ? "run 'restic unlock'"
+                        : "its lock expires after " + HumanFormat.duration(STALE_AFTER)));
+      }
+    }
+    return complete;
+  }
+
+  private Optional<Holder> holder(ResticId lock) throws StorageSystemException {
+    try {
+      return repository.load(FileKind.LOCK, lock, Holder::read);
+    } catch (Damaged _) {
+      return Optional.of(Holder.UNKNOWN);
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package io.lumeo.copies.restic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.storage.IoExceptionMapper;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Finds a repository's password as restic does. No message contains the password.
+public final class RepositoryPassword {
+  private static final int MAX_BYTES = 16 << 10;
+  private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
+
+  private RepositoryPassword() {}
+
+  /// Reads the password from the first source that is set: the command, the file,
+  /// `RESTIC_PASSWORD_COMMAND`, `RESTIC_PASSWORD_FILE` or `RESTIC_PASSWORD`. White space around the
+  /// content of a file or the output of a command is ignored.
+  ///
+  /// @param command a shell command that prints the password
+  /// @throws StorageSystemException if there is no source, it fails, or the password is empty
+  public static String read(
+      @Nullable Path file, @Nullable String command, Function<String, Optional<String>> environment)
+      throws StorageSystemException {
+    if (command != null) {
+      return fromCommand(command);
+    }
+    if (file != null) {
+      return fromFile(file);
+    }
+    var namedCommand = environment.apply("RESTIC_PASSWORD_COMMAND");
+    var namedFile = environment.apply("RESTIC_PASSWORD_FILE");
+    if (namedCommand.isPresent() || namedFile.isPresent()) {
+      return read(namedFile.map(Path::of).orElse(null), namedCommand.orElse(null), environment);
+    }
+    return environment
+        .apply("RESTIC_PASSWORD")
+        .orElseThrow(() ->
+            new InvalidArgument(
+                "the repository needs a password; specify a password file, or set RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND or RESTIC_PASSWORD"));
+  }
+
+  private static String fromFile(Path file) throws StorageSystemException {
+    try (var in = Files.newInputStream(file)) {
+      return decode(in.readNBytes(MAX_BYTES + 1), "password file " + file);
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("read the password file", e);
+    }
+  }
+
+  /// The command may prompt on the terminal. Its output fits into the pipe.
+  private static String fromCommand(String command) throws StorageSystemException {
+    try {
+      var process =
+          new ProcessBuilder("sh", "-c", command)
+              .inheritIO()
+              .redirectOutput(ProcessBuilder.Redirect.PIPE)
+              .start();
+      try (var output = process.getInputStream()) {
+        if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
+          throw new CommandFailed(
+              "the password command failed or timed out; run it manually to see why");
+        }
+        return decode(
+            output.readNBytes(Math.min(output.available(), MAX_BYTES + 1)),
+            "output of the password command");
+      } finally {
+        process.destroyForcibly();
+      }
+    } catch (IOException e) {
+      throw IoExceptionMapper.map("run the password command", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled("the password command was interrupted");
+    }
+  }
+
+  /// Binary content is rejected: decoding would replace its bytes, and restic would derive another
+  /// key.
+  private static String decode(byte[] content, String source) throws InvalidArgument {
+    var text = new String(content, UTF_8);
+    var password = text.replaceFirst("^\\x{FEFF}", "").strip();
+    if (password.isEmpty()
+        || content.length > MAX_BYTES
+        || !Arrays.equals(text.getBytes(UTF_8), content)) {
+      throw new InvalidArgument("the %s is empty, too long, or not UTF-8 text".formatted(source));
+    }
+    return password;
+  }
+}

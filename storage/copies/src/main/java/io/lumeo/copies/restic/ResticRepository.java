@@ -1,0 +1,344 @@
+package io.lumeo.copies.restic;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.copies.objects.ObjectStore;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import io.lumeo.storage.StorageSystemException.Refused;
+import io.lumeo.storage.StorageSystemException.Unsupported;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// An open restic repository. Everything that it reads is authenticated. Safe for concurrent use by
+/// threads, processes and restic itself.
+public final class ResticRepository {
+  /// The notice to show when a repository is created.
+  public static final String PASSWORD_WARNING =
+      "if you lose the password, all backups in it are lost and no one can recover them; keep a copy of the password on another machine";
+
+  static final String CONFIG = "config";
+  static final int PARALLEL_REQUESTS = 8;
+
+  /// Compression dominates a backup's CPU time. Level 3 saves another 4 % and is a third slower.
+  static final int ZSTD_LEVEL = 2;
+
+  private static final int FORMAT_VERSION = 2;
+  private static final byte COMPRESSED = 2;
+
+  private final ObjectStore store;
+  private final ResticKey key;
+  private final InstantSource clock;
+
+  /// The snapshots of a repository.
+  ///
+  /// @param snapshots oldest first
+  /// @param unreadable an error message for each snapshot file that is damaged
+  public record SnapshotListing(List<ResticSnapshot> snapshots, Map<ResticId, String> unreadable) {}
+
+  /// Converts a JSON document.
+  interface JsonReader<T> {
+    T read(@Nullable Object json) throws InvalidJsonException;
+  }
+
+  private ResticRepository(ObjectStore store, ResticKey key, InstantSource clock) {
+    this.store = store;
+    this.key = key;
+    this.clock = clock;
+  }
+
+  /// Whether a store holds a repository.
+  ///
+  /// @throws StorageSystemException if the store is inaccessible
+  public static boolean exists(ObjectStore store) throws StorageSystemException {
+    return store.getRange(CONFIG, 0, 1).isPresent();
+  }
+
+  /// Creates a repository, or completes an interrupted creation.
+  ///
+  /// @param store stays open, and is closed by the caller
+  /// @throws StorageSystemException if it already has a repository, or is inaccessible
+  public static ResticRepository create(ObjectStore store, String password, InstantSource clock)
+      throws StorageSystemException {
+    return create(store, password, clock, ScryptCost.DEFAULT);
+  }
+
+  /// Creates a repository with another cost of guessing its password. Of two concurrent calls, at
+  /// least one sees the other's key and gives up, so that a repository never has two master keys.
+  ///
+  /// @throws StorageSystemException if the store already has a repository, or is inaccessible
+  public static ResticRepository create(
+      ObjectStore store, String password, InstantSource clock, ScryptCost cost)
+      throws StorageSystemException {
+
+    if (exists(store)) {
+      throw new StorageSystemException.AlreadyExists(
+          "%s already has a repository".formatted(store.name()));
+    }
+    if (!list(store, FileKind.SNAPSHOT).isEmpty() || !list(store, FileKind.PACK).isEmpty()) {
+      throw missingConfig(store);
+    }
+    if (list(store, FileKind.KEY).isEmpty()) {
+      var file = KeyFileCodec.create(password, cost, clock.instant());
+      var name = FileKind.KEY.key(ResticId.of(file));
+      store.put(name, file);
+      if (list(store, FileKind.KEY).size() > 1) {
+        store.delete(name);
+        throw concurrentCreation(store);
+      }
+    } else if (list(store, FileKind.KEY).size() > 1) {
+      throw concurrentCreation(store);
+    }
+    var key = unlock(store, password);
+    store.put(
+        CONFIG,
+        key.encrypt(
+            Json.write(
+                Map.of(
+                    "version", FORMAT_VERSION,
+                    "id", HexFormat.of().formatHex(ResticKey.randomBytes(ResticId.BYTES)),
+                    "chunker_polynomial",
+                        Long.toHexString(ChunkerPolynomial.random(ResticKey.RANDOM))))));
+    return new ResticRepository(store, key, clock);
+  }
+
+  /// Opens a repository. This takes about half a second of CPU time, for scrypt.
+  ///
+  /// @param store stays open, and is closed by the caller
+  /// @throws NotFound if the store has no repository
+  /// @throws Denied if the password is wrong
+  public static ResticRepository open(ObjectStore store, String password, InstantSource clock)
+      throws StorageSystemException {
+    var config = store.get(CONFIG, FileKind.KEY.maxBytes);
+    if (config.isEmpty()) {
+      throw list(store, FileKind.SNAPSHOT).isEmpty()
+          ? new NotFound(
+              "%s has no backup repository".formatted(store.name()),
+              RemedyAction.CREATE_REPOSITORY
+                  .of()
+                  .withInstruction("check the address, or create one with '{command}'"))
+          : missingConfig(store);
+    }
+    var repository = new ResticRepository(store, unlock(store, password), clock);
+    int version =
+        repository.decode(CONFIG, config.get(), json -> ResticJson.number(json, "version"));
+    if (version != FORMAT_VERSION) {
+      throw new Unsupported(
+          "%s has repository format %d, but Lumeo needs format 2; %s"
+              .formatted(
+                  store.name(),
+                  version,
+                  version < FORMAT_VERSION
+                      ? "run 'restic migrate upgrade_repo_v2'"
+                      : "upgrade Lumeo"));
+    }
+    return repository;
+  }
+
+  /// The name of this machine, for snapshots of its own data.
+  public static String localHost() {
+    return LocalProcess.HOST;
+  }
+
+  /// The display name: a directory or `s3://backups/host1`.
+  public String name() {
+    return store.name();
+  }
+
+  /// Reads all snapshots, including those that restic created.
+  ///
+  /// @throws StorageSystemException if the store is inaccessible
+  public SnapshotListing snapshots() throws StorageSystemException {
+    var snapshots = new ArrayList<ResticSnapshot>();
+    var unreadable = new HashMap<ResticId, String>();
+    try (var requests = new TaskPipeline(PARALLEL_REQUESTS, ProgressMonitor.none())) {
+      for (var id : list(FileKind.SNAPSHOT).keySet()) {
+        requests.submit(() -> {
+          try {
+            var snapshot = load(FileKind.SNAPSHOT, id, json -> readSnapshot(id, json));
+            return () -> snapshot.ifPresent(snapshots::add);
+          } catch (Damaged e) {
+            return () -> unreadable.put(id, e.getMessage());
+          }
+        });
+      }
+      requests.awaitAll();
+    }
+    snapshots.sort(
+        Comparator.comparing(ResticSnapshot::time)
+            .thenComparing(snapshot -> snapshot.id().toString()));
+    return new SnapshotListing(snapshots, unreadable);
+  }
+
+  /// Deletes snapshots. [RepositoryPruner] frees their data.
+  ///
+  /// @throws Busy if the repository is locked exclusively
+  public void forget(Collection<ResticId> snapshots) throws StorageSystemException {
+    try (var lock = RepositoryLock.shared(this)) {
+      for (var id : snapshots) {
+        lock.renewIfDue();
+        store.delete(FileKind.SNAPSHOT.key(id));
+      }
+    }
+  }
+
+  ObjectStore store() {
+    return store;
+  }
+
+  ResticKey key() {
+    return key;
+  }
+
+  Instant now() {
+    return clock.instant();
+  }
+
+  Map<ResticId, ObjectSummary> list(FileKind kind) throws StorageSystemException {
+    return list(store, kind);
+  }
+
+  /// Writes a lock, an index or a snapshot.
+  ResticId save(FileKind kind, Object json) throws StorageSystemException {
+    var plaintext = new ByteArrayOutputStream();
+    plaintext.write(COMPRESSED);
+    plaintext.writeBytes(Zstd.compress(Json.write(json), ZSTD_LEVEL));
+    var file = key.encrypt(plaintext.toByteArray());
+    var id = ResticId.of(file);
+    store.put(kind.key(id), file);
+    return id;
+  }
+
+  /// Reads a lock, an index or a snapshot; empty if it does not exist. The name is verified too, or
+  /// one valid file could stand in for another.
+  <T> Optional<T> load(FileKind kind, ResticId id, JsonReader<T> reader)
+      throws StorageSystemException {
+    var file = store.get(kind.key(id), kind.maxBytes);
+    if (file.isPresent() && !ResticId.of(file.get()).equals(id)) {
+      throw damaged(kind.key(id), "does not match its checksum");
+    }
+    return file.isEmpty()
+        ? Optional.empty()
+        : Optional.of(decode(kind.key(id), file.get(), reader));
+  }
+
+  /// Makes later backups upload the pack's blobs again.
+  void markDamaged(ResticId pack) throws StorageSystemException {
+    store.put(FileKind.DAMAGE_MARKER.key(pack), new byte[0]);
+  }
+
+  /// Fails early if a structure would take more than its share of the heap, which a server's I/O
+  /// needs too.
+  ///
+  /// @throws Refused if it needs more than half
+  public static void requireHeap(long bytes, String structure) throws Refused {
+    if (bytes > Runtime.getRuntime().maxMemory() / 2) {
+      throw new Refused(
+          "%s does not fit in this process's heap of %s; raise it with LUMEO_JAVA_OPTIONS=-Xmx%dg"
+              .formatted(
+                  structure,
+                  HumanFormat.bytes(Runtime.getRuntime().maxMemory()),
+                  1 + (Runtime.getRuntime().maxMemory() >> 29)));
+    }
+  }
+
+  Damaged damaged(String object, String problem) {
+    return new Damaged("%s/%s %s".formatted(name(), object, problem));
+  }
+
+  private <T> T decode(String name, byte[] file, JsonReader<T> reader) throws Damaged {
+    var json = key.decrypt(file).orElseThrow(() -> damaged(name, "fails authentication"));
+    try {
+      if (json.length > 0 && json[0] == COMPRESSED) {
+        try (var in =
+            new ZstdInputStreamNoFinalizer(new ByteArrayInputStream(json, 1, json.length - 1))) {
+          json = in.readNBytes(FileKind.INDEX.maxBytes);
+        }
+      }
+      return reader.read(Json.read("it", json));
+    } catch (IOException e) {
+      throw damaged(name, "is invalid: " + HumanFormat.sanitize(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private static ResticSnapshot readSnapshot(ResticId id, @Nullable Object json)
+      throws InvalidJsonException {
+    return new ResticSnapshot(
+        id,
+        ResticJson.time(json, "time"),
+        ResticJson.id(json, "tree"),
+        ResticJson.textOrEmpty(json, "hostname"),
+        ResticJson.list(json, "tags").stream().map(String::valueOf).toList());
+  }
+
+  /// Tries the oldest key first, so that keys added by an intruder cost no time.
+  private static ResticKey unlock(ObjectStore store, String password)
+      throws StorageSystemException {
+    int intact = 0;
+    var keys = new ArrayList<>(list(store, FileKind.KEY).entrySet());
+    keys.sort(Comparator.comparing(entry -> entry.getValue().modifiedAt()));
+    for (var entry : keys) {
+      try {
+        var file = store.get(entry.getValue().key(), FileKind.KEY.maxBytes).orElse(new byte[0]);
+        var key = KeyFileCodec.open(file, password);
+        if (key.isPresent()) {
+          return key.get();
+        }
+        intact += ResticId.of(file).equals(entry.getKey()) ? 1 : 0;
+      } catch (InvalidJsonException | Damaged unusable) {
+        // Another key may fit. If none does, this one is reported below.
+      }
+    }
+    throw intact > 0 && intact == keys.size()
+        ? new Denied("wrong password for the repository %s".formatted(store.name()))
+        : new Damaged(
+            "cannot open %s: the password is wrong, or its file in keys/ is damaged or missing; restore that file from a copy"
+                .formatted(store.name()));
+  }
+
+  /// Objects with other names do not belong to the repository, and are neither read nor deleted.
+  private static Map<ResticId, ObjectSummary> list(ObjectStore store, FileKind kind)
+      throws StorageSystemException {
+    var files = new LinkedHashMap<ResticId, ObjectSummary>();
+    for (var object : store.list(kind.directory)) {
+      ResticId.parse(object.key().substring(object.key().lastIndexOf('/') + 1))
+          .filter(id -> kind.key(id).equals(object.key()))
+          .ifPresent(id -> files.put(id, object));
+    }
+    return files;
+  }
+
+  private static Busy concurrentCreation(ObjectStore store) {
+    return new Busy(
+        "another process is creating a repository in %s; try again, and if this persists, empty its keys/ directory"
+            .formatted(store.name()));
+  }
+
+  private static Damaged missingConfig(ObjectStore store) {
+    return new Damaged(
+        "%s/config is missing, but the repository has data; restore that file from a copy or an earlier version"
+            .formatted(store.name()));
+  }
+}

@@ -1,0 +1,109 @@
+package io.lumeo.copies.restic;
+
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Runs a bounded number of tasks concurrently, and handles their results in order on the caller's
+/// thread. Not thread-safe.
+public final class TaskPipeline implements AutoCloseable {
+  private static final long CANCEL_POLL_MILLIS = 200;
+
+  /// Platform threads: the tasks compress and encrypt, which would starve virtual threads.
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(Thread.ofPlatform().name("backup-", 0).daemon().factory());
+
+  private final Deque<Future<Completion>> running = new ArrayDeque<>();
+  private final int limit;
+  private final ProgressMonitor progress;
+
+  /// A task, which runs on another thread.
+  @FunctionalInterface
+  public interface Task {
+    /// Runs the task.
+    ///
+    /// @throws StorageSystemException to fail the call that awaits it
+    Completion run() throws StorageSystemException;
+  }
+
+  /// A callback that runs on the caller's thread after its task.
+  @FunctionalInterface
+  public interface Completion {
+    /// Handles the task's result.
+    ///
+    /// @throws StorageSystemException to fail the call that awaits it
+    void complete() throws StorageSystemException;
+  }
+
+  /// @param limit the number of tasks that run at once
+  /// @param progress signals cancellation
+  public TaskPipeline(int limit, ProgressMonitor progress) {
+    this.limit = limit;
+    this.progress = progress;
+  }
+
+  /// Starts a task, first waiting for the oldest one if the limit is reached.
+  ///
+  /// @throws StorageSystemException if an earlier task has failed, or the work is cancelled
+  public void submit(Task task) throws StorageSystemException {
+    checkNotCancelled(progress);
+    if (running.size() == limit) {
+      awaitOldest().complete();
+    }
+    running.add(threads.submit(task::run));
+  }
+
+  /// Waits for all tasks.
+  ///
+  /// @throws StorageSystemException if one has failed, or the work is cancelled
+  public void awaitAll() throws StorageSystemException {
+    while (!running.isEmpty()) {
+      awaitOldest().complete();
+    }
+  }
+
+  /// Interrupts the running tasks and waits for their threads.
+  @Override
+  public void close() {
+    threads.shutdownNow();
+    threads.close();
+  }
+
+  static void checkNotCancelled(ProgressMonitor progress) throws Cancelled {
+    if (progress.isCancelled()) {
+      throw cancelled();
+    }
+  }
+
+  private Completion awaitOldest() throws StorageSystemException {
+    var oldest = running.removeFirst();
+    while (true) {
+      try {
+        return oldest.get(CANCEL_POLL_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException _) {
+        checkNotCancelled(progress);
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof StorageSystemException failure) {
+          throw failure;
+        }
+        throw new IllegalStateException(e.getCause());
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw cancelled();
+      }
+    }
+  }
+
+  private static Cancelled cancelled() {
+    return new Cancelled(
+        "the operation was cancelled; data that was already transferred is not sent again");
+  }
+}

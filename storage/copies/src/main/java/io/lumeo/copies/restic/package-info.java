@@ -1,0 +1,3 @@
+/// Reads and writes restic repositories of format version 2, as specified in the chapter
+/// "References: Design" of restic's manual. See `docs/design/backups.md`.
+package io.lumeo.copies.restic;

@@ -1,0 +1,256 @@
+package io.lumeo.copies.backup;
+
+import static io.lumeo.copies.backup.BackupFixture.KIB;
+import static io.lumeo.copies.backup.BackupFixture.MIB;
+import static io.lumeo.copies.backup.BackupFixture.QUIET;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.copies.objects.InMemoryObjectStore;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
+import io.lumeo.copies.restic.RepositoryChecker.DataSample;
+import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.Volume;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Tests backups against crashes, damage and concurrent processes.
+class BackupFaultTest {
+  private BackupFixture it;
+  private Volume monday;
+  private Volume tuesday;
+
+  private interface Operation {
+    void run() throws StorageSystemException;
+  }
+
+  /// Monday is backed up, and Tuesday shares one of its slots.
+  @BeforeEach
+  void create() throws StorageSystemException {
+    it = new BackupFixture(3 * MIB);
+    for (long at = 0; at < 3 * MIB; at += 512 * KIB) {
+      it.write(at, 512 * KIB);
+    }
+    monday = it.snapshot("monday");
+    it.backUp(monday);
+    it.write(512 * KIB, 2560 * KIB);
+    tuesday = it.snapshot("tuesday");
+  }
+
+  @Test
+  void aBackupResumesAfterACrashAtEveryRequestWithoutSendingDataTwice() throws Exception {
+    var start = it.store.copy();
+    it.backUp(tuesday);
+    int packs = it.store.keys("data/").size();
+
+    crashEverywhere(
+        start,
+        () -> it.backUp(tuesday),
+        () -> {
+          it.assertRestores(monday);
+          it.backUp(tuesday);
+          it.assertRestores(tuesday);
+          assertThat(it.store.keys("data/")).hasSize(packs);
+          assertThat(it.store.keys("snapshots/")).hasSize(2);
+          assertThat(it.verify().damage()).isEmpty();
+        });
+  }
+
+  @Test
+  void aPruneCanCrashAtEveryRequest() throws Exception {
+    it.backUp(tuesday);
+    it.forget("home@monday");
+
+    crashEverywhere(
+        it.store.copy(),
+        it::prune,
+        () -> {
+          assertThat(it.verify().damage()).isEmpty();
+          it.assertRestores(tuesday);
+          it.prune();
+          it.assertRestores(tuesday);
+          assertThat(RepositoryPruner.preview(it.repository, QUIET).deletedPacks()).isZero();
+          assertThat(it.store.keys("index/")).hasSize(1);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"missing", "truncated", "altered"})
+  void everyDamagedObjectIsReportedWithExactlyTheBackupsThatItAffects(String damage)
+      throws Exception {
+    var ids =
+        Map.of(
+            BackupListing.read(it.repository).find("home@monday").id(),
+            monday,
+            it.backUp(tuesday).backup().id(),
+            tuesday);
+    var start = it.store.copy();
+    for (var object : start.keys("data/")) {
+      it.use(start);
+      damage(object, damage);
+
+      var report = it.verify();
+
+      assertThat(report.damage())
+          .extracting(VerificationReport.DamagedObject::object)
+          .containsExactly(object);
+      for (var backup : ids.entrySet()) {
+        if (report.affectedIds().contains(backup.getKey())) {
+          assertThatThrownBy(() -> it.assertRestores(backup.getValue()))
+              .isInstanceOf(Damaged.class)
+              .hasMessageContaining(object);
+        } else {
+          it.assertRestores(backup.getValue());
+        }
+      }
+      it.backUp(monday);
+      it.backUp(tuesday);
+      assertThat(it.verify().affectedIds()).isEmpty();
+      it.prune();
+      assertThat(it.verify().damage()).isEmpty();
+      assertThat(it.store.keys("damaged/")).isEmpty();
+      it.assertRestores(monday);
+      it.assertRestores(tuesday);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"missing", "truncated", "altered"})
+  void aDamagedIndexIsReportedAndRebuiltFromThePacks(String damage) throws Exception {
+    damage(it.store.keys("index/").getFirst(), damage);
+
+    assertThat(it.verify().affectedIds()).hasSize(1);
+    it.assertRestores(monday);
+    it.prune();
+    assertThat(it.verify().damage()).isEmpty();
+  }
+
+  @Test
+  void aBackupDoesNotReuseABlobThatItFoundDamaged() throws Exception {
+    var start = it.store.copy();
+    for (var object : start.keys("data/")) {
+      it.use(start);
+      it.store.put(object, new byte[it.store.get(object, Integer.MAX_VALUE).orElseThrow().length]);
+
+      it.backUp(tuesday);
+
+      it.assertRestores(tuesday);
+    }
+  }
+
+  @Test
+  void nothingIsPrunedWhileABackupIsUnreadable() throws Exception {
+    var snapshot = it.store.keys("snapshots/").getFirst();
+    damage(snapshot, "altered");
+    var packs = it.store.keys("data/");
+
+    assertThat(it.verify().damage())
+        .singleElement()
+        .satisfies(found -> assertThat(found.describe()).contains(snapshot, "affected"));
+    assertThatThrownBy(it::prune).isInstanceOf(Damaged.class);
+    assertThatThrownBy(() -> it.image("home@latest")).isInstanceOf(Damaged.class);
+    assertThat(it.store.keys("data/")).isEqualTo(packs);
+  }
+
+  @Test
+  void theSamplesTogetherReadEveryPackOnce() throws Exception {
+    it.backUp(tuesday);
+    long total = 0;
+    for (int part = 1; part <= 3; part++) {
+      total +=
+          VerificationReport.run(it.repository, _ -> true, new DataSample(part, 3), QUIET)
+              .readBytes();
+    }
+    assertThat(total)
+        .isEqualTo(it.store.list("data/").stream().mapToLong(ObjectSummary::sizeBytes).sum());
+  }
+
+  @Test
+  void aPruneAndABackupExcludeEachOther() throws Exception {
+    it.store.once("put data/", _ -> assertThatThrownBy(it::prune).isInstanceOf(Busy.class));
+    it.backUp(tuesday);
+    it.forget("home@monday");
+    it.store.once(
+        "delete index/", _ -> assertThatThrownBy(() -> it.backUp(monday)).isInstanceOf(Busy.class));
+    it.prune();
+
+    assertThat(it.store.keys("locks/")).isEmpty();
+    it.assertRestores(tuesday);
+  }
+
+  @Test
+  void aBackupThatHasLostItsLockWritesNoSnapshot() throws Exception {
+    it.store.once(
+        "put index/",
+        _ -> {
+          it.store.advance(Duration.ofMinutes(31));
+          it.prune();
+        });
+
+    assertThatThrownBy(() -> it.backUp(tuesday)).isInstanceOf(Busy.class);
+
+    assertThat(it.store.keys("snapshots/")).hasSize(1);
+    it.backUp(tuesday);
+    it.assertRestores(tuesday);
+  }
+
+  @Test
+  void readOnlyCredentialsCanVerifyAndRestore() throws Exception {
+    it.store.always(call -> {
+      if (call.startsWith("put") || call.startsWith("delete")) {
+        throw new Denied("read-only");
+      }
+    });
+
+    assertThat(it.verify().damage()).isEmpty();
+    it.assertRestores(monday);
+  }
+
+  private void damage(String object, String kind) throws StorageSystemException {
+    var content = it.store.get(object, Integer.MAX_VALUE).orElseThrow();
+    switch (kind) {
+      case "missing" -> it.store.delete(object);
+      case "truncated" -> it.store.put(object, Arrays.copyOf(content, content.length / 2));
+      default -> {
+        content[content.length / 3] ^= 1;
+        it.store.put(object, content);
+      }
+    }
+  }
+
+  /// Fails all requests from the first write on, then from the second, and so on.
+  private void crashEverywhere(InMemoryObjectStore start, Operation operation, Operation afterwards)
+      throws StorageSystemException {
+    for (int survived = 0; ; survived++) {
+      it.use(start);
+      var left = new AtomicInteger(survived);
+      it.store.always(call -> {
+        if (((call.startsWith("put") || call.startsWith("delete"))
+                ? left.decrementAndGet()
+                : left.get())
+            < 0) {
+          throw new StorageSystemException.Unreachable("crashed");
+        }
+      });
+      try {
+        operation.run();
+        assertThat(survived).isGreaterThan(5);
+        return;
+      } catch (StorageSystemException.Unreachable _) {
+        it.store.always(_ -> {});
+        it.store.advance(Duration.ofMinutes(31));
+        afterwards.run();
+      }
+    }
+  }
+}

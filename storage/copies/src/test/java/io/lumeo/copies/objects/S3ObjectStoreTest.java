@@ -1,0 +1,364 @@
+package io.lumeo.copies.objects;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.lumeo.copies.objects.ObjectStore.ObjectSummary;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Unreachable;
+import io.lumeo.testing.TestTimeouts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Scanner;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+
+/// Tests the client against a scripted server.
+class S3ObjectStoreTest {
+  private static final String SECRET = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+  private static final String TOKEN = "a-session-token";
+  private static final Instant NOW = Instant.parse("2013-05-24T00:00:00Z");
+
+  /// Its body ends before the length that it announces.
+  private static final ScriptedResponse TRUNCATED = new ScriptedResponse(200, "cut");
+
+  private final Queue<ScriptedResponse> answers = new ConcurrentLinkedQueue<>();
+  private final List<String> asked = new CopyOnWriteArrayList<>();
+  private final Map<String, String> variables =
+      new HashMap<>(
+          Map.of(
+              "AWS_ACCESS_KEY_ID",
+              "id",
+              "AWS_SECRET_ACCESS_KEY",
+              SECRET,
+              "AWS_SESSION_TOKEN",
+              TOKEN));
+  private final AwsEnvironmentConfig aws =
+      new AwsEnvironmentConfig(name -> Optional.ofNullable(variables.get(name)));
+  private HttpServer server;
+  private S3ObjectStore store;
+  private volatile String authorization;
+
+  private record ScriptedResponse(int status, String body) {}
+
+  @BeforeEach
+  void start() throws IOException, StorageSystemException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    server.createContext("/", this::answer);
+    server.start();
+    variables.put("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
+    store =
+        new S3ObjectStore(
+            BucketUrl.parse("s3://backups/a+b/"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            TestTimeouts.HANG,
+            RateLimiter.unlimited());
+  }
+
+  @AfterEach
+  void stop() {
+    store.close();
+    server.stop(0);
+  }
+
+  @Test
+  void credentialsRegionAndEndpointComeFromAProfile(@TempDir Path home) throws Exception {
+    var config =
+        Files.writeString(
+            home.resolve("config"),
+"""
+[profile backup]
+aws_access_key_id = from-profile
+aws_secret_access_key = secret
+region = eu-north-1
+endpoint_url = %s
+"""
+                .formatted(variables.get("AWS_ENDPOINT_URL")));
+    var properties =
+        Map.of(
+            "aws.configFile",
+            config.toString(),
+            "aws.sharedCredentialsFile",
+            home.resolve("none").toString(),
+            "aws.profile",
+            "backup",
+            "aws.disableEc2Metadata",
+            "true");
+    var place = BucketUrl.parse("s3://backups");
+    properties.forEach(System::setProperty);
+    try {
+      answers.add(new ScriptedResponse(200, "x"));
+      try (var client = S3ObjectStore.open(place, _ -> Optional.empty(), RateLimiter.unlimited())) {
+        assertThat(client.get("k", 1)).isPresent();
+      }
+      assertThat(authorization).contains("Credential=from-profile/", "/eu-north-1/s3/");
+
+      Files.writeString(config, "");
+      try (var client = S3ObjectStore.open(place, _ -> Optional.empty(), RateLimiter.unlimited())) {
+        assertThatThrownBy(() -> client.get("k", 1))
+            .hasMessageContaining("export AWS_ACCESS_KEY_ID");
+      }
+    } finally {
+      properties.keySet().forEach(System::clearProperty);
+    }
+  }
+
+  @Test
+  void anEndlessResponseIsAborted() {
+    server.createContext(
+        "/backups/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          while (true) {
+            exchange.getResponseBody().write(new byte[4096]);
+          }
+        });
+
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageSystemException.Damaged.class);
+  }
+
+  @Test
+  void aStalledResponseTimesOut() throws StorageSystemException {
+    server.createContext(
+        "/backups/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 1);
+          exchange.getResponseBody().flush();
+        });
+
+    try (var client =
+        new S3ObjectStore(
+            BucketUrl.parse("s3://backups"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            Duration.ofMillis(50),
+            RateLimiter.unlimited())) {
+      assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+    }
+  }
+
+  /// The host to which the client asks its proxy for a tunnel.
+  private String hostOf(String bucket) throws Exception {
+    try (var proxy = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+        var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      variables.put("https_proxy", "http://user:password@127.0.0.1:" + proxy.getLocalPort());
+      var request =
+          executor.submit(() -> {
+            try (proxy;
+                var socket = proxy.accept()) {
+              return new Scanner(socket.getInputStream(), UTF_8).nextLine();
+            }
+          });
+      try (var client =
+          new S3ObjectStore(
+              BucketUrl.parse("s3://" + bucket),
+              aws,
+              BackoffStrategy.retryImmediately(),
+              TestTimeouts.HANG,
+              RateLimiter.unlimited())) {
+        assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+      }
+      return request.get().replaceAll("^CONNECT |:443 .*", "");
+    }
+  }
+
+  @Test
+  void anUnreachableEndpointGetsAClearError() {
+    server.stop(0);
+
+    assertThatThrownBy(() -> store.get("k", 1))
+        .isInstanceOf(Unreachable.class)
+        .hasMessageContaining("Connection refused")
+        .hasMessageNotContaining("Exception");
+  }
+
+  @Test
+  void retriesTransientErrorsUpToALimit() throws StorageSystemException {
+    answers.addAll(
+        List.of(
+            error(503, "SlowDown"),
+            TRUNCATED,
+            error(400, "RequestTimeout"),
+            new ScriptedResponse(200, "x")));
+    assertThat(store.get("k", 1).orElseThrow()).containsExactly('x');
+    assertThat(asked).hasSize(4).containsOnly("GET /backups/a%2Bb/k");
+
+    assertThatThrownBy(() -> store.put("k", new byte[1]))
+        .isInstanceOf(Unreachable.class)
+        .hasMessageContaining("7 times")
+        .hasMessageContaining("500 InternalError");
+  }
+
+  @Test
+  void errorsGiveAdviceAndLeakNoSecrets() {
+    Map.of(
+            error(404, "NoSuchBucket"),
+            "create the bucket",
+            error(403, "InvalidAccessKeyId"),
+            "AWS_ACCESS_KEY_ID",
+            error(403, "SignatureDoesNotMatch"),
+            "AWS_SECRET_ACCESS_KEY",
+            error(400, "ExpiredToken"),
+            "AWS_SESSION_TOKEN",
+            error(403, "RequestTimeTooSkewed"),
+            "clock",
+            error(403, "AccessDenied"),
+            "use a key",
+            error(301, "PermanentRedirect"),
+            "AWS_REGION",
+            error(403, "InvalidObjectState"),
+            "archive",
+            error(400, "Novel"),
+            "400 Novel",
+            new ScriptedResponse(404, "<html>"),
+            "points to an S3 server")
+        .forEach((answer, advice) -> {
+          answers.clear();
+          answers.addAll(Collections.nCopies(7, answer));
+          assertThatThrownBy(() -> store.get("k", 1))
+              .hasMessageContaining(advice)
+              .hasMessageNotContaining(TOKEN);
+        });
+    assertThat(asked).as("only a clock skew is retried").hasSize(9 + 7);
+  }
+
+  @Test
+  void onlyAMissingKeyReturnsEmpty() throws StorageSystemException {
+    answers.addAll(List.of(error(404, "NoSuchKey"), error(404, "NoSuchKey")));
+    assertThat(store.get("k", 1)).isEmpty();
+    store.delete("k");
+    for (int length : List.of(2, 70_000)) {
+      answers.add(new ScriptedResponse(200, "x".repeat(length)));
+      assertThatThrownBy(() -> store.get("k", 1)).hasMessageContaining("is larger than");
+    }
+  }
+
+  @Test
+  void aListingIsFollowedToItsEndOrRefused() throws StorageSystemException {
+    var more = "<IsTruncated>true</IsTruncated>";
+    var end = "<IsTruncated>false</IsTruncated>";
+    answers.add(page("a+b/c/1", more + "<NextContinuationToken>t/ &amp;=</NextContinuationToken>"));
+    answers.add(page("a+b/c/2", end));
+    assertThat(store.list("c/"))
+        .containsExactly(new ObjectSummary("c/1", 7, NOW), new ObjectSummary("c/2", 7, NOW));
+    assertThat(asked.getLast())
+        .contains("continuation-token=t%2F%20%26%3D", "list-type=2", "prefix=a%2Bb%2Fc%2F");
+
+    for (var hostile :
+        List.of(
+            page("a+b/c/1", more),
+            page("a+b/c/1", ""),
+            page("elsewhere", end),
+            page("a+b/c/1", end + "<Contents/>"),
+            new ScriptedResponse(200, "<a>".repeat(100_000)),
+            new ScriptedResponse(
+                200, "<!DOCTYPE a [<!ENTITY e 'x'>]>" + page("a+b/c/&e;", end).body()))) {
+      answers.add(hostile);
+      assertThatThrownBy(() -> store.list("c/"))
+          .as(hostile.body())
+          .hasMessageContaining("returned an invalid listing");
+    }
+  }
+
+  @Test
+  void noProxyCoversSubdomains() throws Exception {
+    variables.put("no_proxy", "ample.org, .0.0.1");
+    variables.put("AWS_ENDPOINT_URL_S3", "https://s3.example.org");
+    assertThat(hostOf("bucket")).isEqualTo("s3.example.org");
+
+    variables.put("AWS_ENDPOINT_URL_S3", "https://127.0.0.1:1");
+    variables.put("https_proxy", "http://proxy.invalid:3128");
+    try (var client =
+        new S3ObjectStore(
+            BucketUrl.parse("s3://backups"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            TestTimeouts.HANG,
+            RateLimiter.unlimited())) {
+      assertThatThrownBy(() -> client.get("k", 1))
+          .hasMessageContaining("refused")
+          .hasMessageNotContaining("proxy.invalid");
+    }
+  }
+
+  @Test
+  void interpretsVariablesLikeTheAwsCli() throws Exception {
+    variables.put("AWS_ENDPOINT_URL_S3", "https://s3.example.org:443/");
+    assertThat(hostOf("bucket")).isEqualTo("s3.example.org");
+    variables.keySet().removeIf(name -> name.startsWith("AWS_ENDPOINT"));
+    variables.put("AWS_DEFAULT_REGION", "eu-west-1");
+    assertThat(hostOf("bucket")).isEqualTo("bucket.s3.eu-west-1.amazonaws.com");
+    assertThat(hostOf("b.c")).isEqualTo("s3.eu-west-1.amazonaws.com");
+
+    var place = BucketUrl.parse("s3://backups");
+    for (var name : List.of("AWS_ENDPOINT_URL", "AWS_REGION", "AWS_SESSION_TOKEN", "https_proxy")) {
+      variables.put(name, "https://id:hidden@host/\n");
+      assertThatThrownBy(() ->
+              new S3ObjectStore(
+                  place,
+                  aws,
+                  BackoffStrategy.retryImmediately(),
+                  TestTimeouts.HANG,
+                  RateLimiter.unlimited()))
+          .hasMessageContaining(name)
+          .hasMessageNotContaining("hidden");
+      variables.remove(name);
+    }
+    variables.put("AWS_CA_BUNDLE", "nowhere.pem");
+    assertThatThrownBy(aws::httpClient).hasMessageContaining("expected a PEM file");
+    for (var url :
+        List.of("s3://id:hidden@backups", "s3://backups/../x", "s3://backups/a?b", "s3://")) {
+      assertThatThrownBy(() -> BucketUrl.parse(url)).hasMessageNotContaining("hidden");
+    }
+  }
+
+  private void answer(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      asked.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+      authorization = exchange.getRequestHeaders().getFirst("Authorization");
+      exchange.getRequestBody().readAllBytes();
+      var answer = answers.isEmpty() ? error(500, "InternalError") : answers.remove();
+      var body = answer.body().getBytes(UTF_8);
+      exchange.sendResponseHeaders(
+          answer.status(), body.length + (answer.equals(TRUNCATED) ? 1 : 0));
+      exchange.getResponseBody().write(body);
+      if (answer.equals(TRUNCATED)) {
+        throw new IOException("makes the server close the connection");
+      }
+    }
+  }
+
+  private static ScriptedResponse error(int status, String code) {
+    return new ScriptedResponse(
+        status, "<Error><Code>%s</Code><Message>%s</Message></Error>".formatted(code, TOKEN));
+  }
+
+  private static ScriptedResponse page(String key, String rest) {
+    return new ScriptedResponse(
+        200,
+        "<ListBucketResult><Contents><Key>%s</Key><Size>7</Size><LastModified>%s</LastModified></Contents>%s</ListBucketResult>"
+            .formatted(key, NOW, rest));
+  }
+}

@@ -1,0 +1,172 @@
+package io.lumeo.copies.restic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.copies.objects.InMemoryObjectStore;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Busy;
+import io.lumeo.storage.StorageSystemException.CommandFailed;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.StorageSystemException.Denied;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests the creation of repositories, their keys and their passwords.
+class ResticRepositoryTest {
+  private static final ScryptCost CHEAP = new ScryptCost(2, 2, 1);
+
+  private final InMemoryObjectStore store = new InMemoryObjectStore();
+
+  @Test
+  void onlyItsPasswordOpensARepository() throws Exception {
+    assertThatThrownBy(() -> ResticRepository.open(store, "secret", store))
+        .isInstanceOf(NotFound.class);
+    create("secret");
+
+    assertThat(ResticRepository.open(store, "secret", store).snapshots().snapshots()).isEmpty();
+    assertThatThrownBy(() -> ResticRepository.open(store, "secrets", store))
+        .isInstanceOf(Denied.class)
+        .hasMessageNotContaining("secrets");
+    assertThatThrownBy(() -> create("secret"))
+        .isInstanceOf(StorageSystemException.AlreadyExists.class);
+  }
+
+  @Test
+  void anInterruptedCreationKeepsItsKey() throws Exception {
+    store.once(
+        "put config",
+        _ -> {
+          throw new StorageSystemException.Unreachable("crashed");
+        });
+    assertThatThrownBy(() -> create("secret"))
+        .isInstanceOf(StorageSystemException.Unreachable.class);
+    var keys = store.keys("keys/");
+
+    create("secret");
+
+    assertThat(store.keys("keys/")).hasSize(1).isEqualTo(keys);
+  }
+
+  @Test
+  void concurrentCreationsNeverLeaveTwoMasterKeys() throws Exception {
+    store.once("put keys/", _ -> create("first"));
+
+    assertThatThrownBy(() -> create("second")).isInstanceOf(Busy.class);
+
+    assertThat(store.keys("keys/")).hasSize(1);
+    assertThat(ResticRepository.open(store, "first", store).snapshots().unreadable()).isEmpty();
+  }
+
+  @Test
+  void aRepositoryWithoutItsConfigurationIsNotCreatedAgain() throws Exception {
+    create("secret").save(FileKind.SNAPSHOT, Map.of());
+    store.delete("config");
+
+    assertThatThrownBy(() -> create("secret")).isInstanceOf(Damaged.class);
+    assertThatThrownBy(() -> ResticRepository.open(store, "secret", store))
+        .isInstanceOf(Damaged.class);
+  }
+
+  @Test
+  void aForgedKeyCannotExhaustMemory() throws Exception {
+    create("secret");
+    var name = store.keys("keys/").getFirst();
+    store.put(
+        name,
+        new String(store.get(name, 4096).orElseThrow(), UTF_8)
+            .replace("\"N\":2", "\"N\":1073741824")
+            .getBytes(UTF_8));
+
+    assertThatThrownBy(() -> ResticRepository.open(store, "secret", store))
+        .isInstanceOf(Damaged.class);
+  }
+
+  @Test
+  void everyChangedBitFailsAuthentication() {
+    var key = new ResticKey(ResticKey.randomBytes(ResticKey.BYTES));
+    var sealed = key.encrypt("plaintext".getBytes(UTF_8));
+    assertThat(key.decrypt(sealed).orElseThrow()).asString(UTF_8).isEqualTo("plaintext");
+    for (int bit = 0; bit < 8 * sealed.length; bit++) {
+      var changed = sealed.clone();
+      changed[bit / 8] ^= (byte) (1 << bit % 8);
+      assertThat(key.decrypt(changed)).isEmpty();
+    }
+  }
+
+  @Test
+  void recognizesIrreduciblePolynomials() {
+    assertThat(ChunkerPolynomial.isIrreducible(0x25b468838dcb75L))
+        .as("the example of the specification")
+        .isTrue();
+    assertThat(ChunkerPolynomial.isIrreducible(1L << 53 | 0b1000111)).isTrue();
+    assertThat(ChunkerPolynomial.isIrreducible(1L << 53 | 0b11))
+        .as("no trinomial of degree 53 is")
+        .isFalse();
+  }
+
+  @Test
+  void onlyLumeosLocksExpireByAgeOrWithAProcessOfThisPidNamespace() throws Exception {
+    var repository = create("secret");
+    var lock =
+        new HashMap<String, Object>(
+            Map.of("exclusive", true, "hostname", LocalProcess.HOST, "pid", Integer.MAX_VALUE));
+    var restic = repository.save(FileKind.LOCK, lock);
+    store.advance(Duration.ofDays(1));
+    assertThatThrownBy(() -> repository.forget(List.of()))
+        .isInstanceOf(Busy.class)
+        .hasMessageContaining("restic unlock");
+    store.delete(FileKind.LOCK.key(restic));
+
+    lock.put("lumeo_pid_scope", "a container");
+    repository.save(FileKind.LOCK, lock);
+    assertThatThrownBy(() -> repository.forget(List.of())).isInstanceOf(Busy.class);
+    store.advance(Duration.ofMinutes(31));
+
+    lock.put("lumeo_pid_scope", LocalProcess.PID_SCOPE);
+    repository.save(FileKind.LOCK, lock);
+    repository.forget(List.of());
+
+    assertThat(store.keys("locks/")).isEmpty();
+  }
+
+  @Test
+  void passwordsComeFromACommandAFileOrTheEnvironment(@TempDir Path directory) throws Exception {
+    var file = Files.writeString(directory.resolve("password"), " from a file\n");
+    var variables = new HashMap<String, String>();
+    Function<String, Optional<String>> environment =
+        name -> Optional.ofNullable(variables.get(name));
+    assertThatThrownBy(() -> RepositoryPassword.read(null, null, environment))
+        .isInstanceOf(InvalidArgument.class);
+
+    variables.put("RESTIC_PASSWORD", "plain ");
+    assertThat(RepositoryPassword.read(null, null, environment)).isEqualTo("plain ");
+    variables.put("RESTIC_PASSWORD_FILE", file.toString());
+    assertThat(RepositoryPassword.read(null, null, environment)).isEqualTo("from a file");
+    variables.put("RESTIC_PASSWORD_COMMAND", "echo from a command");
+    assertThat(RepositoryPassword.read(null, null, environment)).isEqualTo("from a command");
+    assertThat(RepositoryPassword.read(file, null, environment)).isEqualTo("from a file");
+
+    assertThatThrownBy(() -> RepositoryPassword.read(null, "echo hunter2; false", environment))
+        .isInstanceOf(CommandFailed.class)
+        .hasMessageNotContaining("hunter2");
+    assertThatThrownBy(() ->
+            RepositoryPassword.read(Files.write(file, new byte[] {'a', -1}), null, environment))
+        .isInstanceOf(InvalidArgument.class);
+  }
+
+  private ResticRepository create(String password) throws StorageSystemException {
+    return ResticRepository.create(store, password, store, CHEAP);
+  }
+}
