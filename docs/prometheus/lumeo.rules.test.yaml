@@ -75,6 +75,10 @@ tests:
       - {series: 'lumeo_verification_failed{host="db1",policy="n"}', values: '1x30'}
       - {series: 'lumeo_policy_overdue{host="db1",policy="n"}', values: '1x30'}
       - {series: 'lumeo_copy_failed{host="db1",policy="n",target="b"}', values: '1x30'}
+      - {series: 'lumeo_backup_failed{host="db1",policy="n",target="b"}', values: '1x30'}
+      - {series: 'lumeo_backup_verification_failed{host="db1",policy="n",target="b"}', values: '1x30'}
+      - {series: 'lumeo_backup_holds_pool_used_ratio{host="db1",policy="n",target="b"}', values: '0.8x30'}
+      - {series: 'lumeo_backed_up_to_timestamp_seconds{host="db1",policy="n",target="b"}', values: '-172800x30'}
       - {series: 'lumeo_vg_missing_pvs{host="db1",vg="vg0"}', values: '1x30'}
       - {series: 'lumeo_inventory_age_seconds{host="db1"}', values: '900x30'}
       - {series: 'lumeo_volume_iops_drop_ratio{host="db1",vg="vg0",lv="l"}', values: '0.5x30'}
@@ -112,6 +116,10 @@ tests:
           - {labels: '{alertname="VerificationFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="PolicyOverdue",severity="warning"}', value: 1}
           - {labels: '{alertname="CopyFailed",severity="warning"}', value: 1}
+          - {labels: '{alertname="BackupFailed",severity="warning"}', value: 1}
+          - {labels: '{alertname="BackupVerificationFailed",severity="critical"}', value: 1}
+          - {labels: '{alertname="BackupHoldsFillPool",severity="warning"}', value: 1}
+          - {labels: '{alertname="BackupOld",severity="warning"}', value: 1}
           - {labels: '{alertname="DeviceMissing",severity="critical"}', value: 1}
           - {labels: '{alertname="HostDown",severity="critical"}', value: 1}
           - {labels: '{alertname="InventoryOld",severity="warning"}', value: 1}

@@ -1142,6 +1142,43 @@ groups:
           summary: "The newest snapshots that policy {{ $labels.policy }} copied from {{ $labels.host }} to {{ $labels.target }} are {{ $value | humanizeDuration }} old"
           description: "The target has data only up to the last copied snapshot. If the host fails, all data written since then is lost."
           next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"
+      - alert: BackupFailed
+        expr: "lumeo_backup_failed >= 1"
+        for: "900s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "Backups of policy {{ $labels.policy }} on {{ $labels.host }} to {{ $labels.target }} are failing"
+          description: "A backup, verification, prune or drill cannot run. It is retried at least hourly, and snapshots are held until they are backed up."
+          next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' # read-only\nFix the error; the agent then continues where it stopped."
+      - alert: BackupOld
+        expr: "time() - lumeo_backed_up_to_timestamp_seconds >= 172800"
+        labels:
+          severity: warning
+          threshold: "172800"
+        annotations:
+          summary: "A volume of policy {{ $labels.policy }} on {{ $labels.host }} has had no backup to {{ $labels.target }} for {{ $value | humanizeDuration }}"
+          description: "If the host fails, all data written since the last good backup is lost."
+          next_steps: "lumeo policy show '{{ $labels.policy }}' # read-only\nIf no snapshots were created, fix the snapshot policy first; otherwise check why backups fail or are slow.\nlumeo audit list --actor 'policy:{{ $labels.policy }}' --verb backup.create # read-only"
+      - alert: BackupVerificationFailed
+        expr: "lumeo_backup_verification_failed >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "Backups of policy {{ $labels.policy }} on {{ $labels.host }} in {{ $labels.target }} are damaged"
+          description: "The affected backups cannot be restored completely. Those whose snapshots still exist are uploaded again, and new backups do not use the damaged data."
+          next_steps: "lumeo audit list --actor 'policy:{{ $labels.policy }}' --verb backup.verify # read-only\nCheck the repository's storage, verify all its backups, and forget those that stay damaged."
+      - alert: BackupHoldsFillPool
+        expr: "lumeo_backup_holds_pool_used_ratio >= 0.8"
+        labels:
+          severity: warning
+          threshold: "0.8"
+        annotations:
+          summary: "A pool on {{ $labels.host }} is {{ $value | humanizePercentage }} full while policy {{ $labels.policy }} holds expired snapshots for {{ $labels.target }}"
+          description: "Snapshots are kept beyond their retention until they are backed up, or as the base of the next backup. Their space cannot be reused."
+          next_steps: "lumeo retention explain --host '{{ $labels.host }}' # read-only\nGet the backups running or extend the pool; as a last resort, release the oldest held snapshots."
       - alert: HostDown
         expr: "lumeo_host_up < 1"
         for: "120s"

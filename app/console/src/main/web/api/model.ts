@@ -177,6 +177,7 @@ export interface Volume extends StorageObject {
   isReadOnly: boolean;
   isIncompleteCopy: boolean;
   isDivergedCopy: boolean;
+  backedUpAt: string | null;
   storedName: string;
   pool: string;
   poolUuid: string;

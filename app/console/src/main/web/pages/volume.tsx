@@ -238,6 +238,11 @@ function Properties({ volume }: Of) {
         <Fact name={t.created}>
           <Time at={volume.createdAt} />
         </Fact>
+        {!volume.isSnapshot && (
+          <Fact name={t.volumes.lastBackup}>
+            <Time at={volume.backedUpAt} none={t.volumes.noBackup} />
+          </Fact>
+        )}
         <Fact name={t.tags}>
           <Tags of={volume.tags} none={t.none} />
         </Fact>

@@ -90,6 +90,13 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
     !isPart && { key: 'pool', title: t.pool, show: whereOf, by: whereOf, isExtra: true },
     isSnapshots && { key: 'created', title: t.created, show: (each) => <Time at={each.createdAt} />, by: (each) => each.createdAt ?? '', isExtra: true },
     isSnapshots && { key: 'policy', title: t.keeping.policy, show: (each) => each.policy, by: (each) => each.policy ?? '', isExtra: true },
+    !isSnapshots && {
+      key: 'backup',
+      title: t.volumes.lastBackup,
+      show: (each) => <Time at={each.backedUpAt} none={t.volumes.noBackup} />,
+      by: (each) => each.backedUpAt ?? '',
+      isExtra: true,
+    },
     volumes.some((each) => fillOf(each) !== null) && {
       key: 'fill',
       title: t.volumes.fill,

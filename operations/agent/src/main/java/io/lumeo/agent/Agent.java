@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -423,17 +424,26 @@ public final class Agent implements AutoCloseable {
     var name = host.name();
     var poll = group.add(name, AUDIT_LOG, HEARTBEAT_TIMEOUT, work::monitor);
     // After a round, not after each change: one round may make a thousand snapshots.
-    UnaryOperator<HostJobLoop.Round> thenPoll =
-        round ->
+    BiFunction<HostJobLoop.Round, HostJobLoop, HostJobLoop.Round> thenWake =
+        (round, loop) ->
             () -> {
               var before = work.changeCount();
               var next = round.perform();
               if (work.changeCount() != before) {
-                poll.wake();
+                loop.wake();
               }
               return next;
             };
-    group.add(name, AUDIT_LOG + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
+    UnaryOperator<HostJobLoop.Round> thenPoll = round -> thenWake.apply(round, poll);
+    var backups =
+        group.add(
+            name, AUDIT_LOG + " of backups", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::backUp));
+    group.add(
+        name,
+        AUDIT_LOG + " of snapshots",
+        HEARTBEAT_TIMEOUT,
+        thenWake.apply(thenPoll.apply(work::snapshot), backups));
+
     group.add(
         name,
         AUDIT_LOG + " of maintenance",

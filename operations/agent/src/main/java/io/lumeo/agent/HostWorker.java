@@ -5,12 +5,14 @@ import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.AutoExtendRun;
+import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ScheduledMaintenance;
 import io.lumeo.agent.runs.SnapshotReplicator;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.MetricUnit;
 import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;
@@ -32,9 +34,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The agent's work for one host, as four kinds of rounds. Each has its own thread, so that a long
+/// The agent's work for one host, as five kinds of rounds. Each has its own thread, so that a long
 /// verification never delays pool growth: [#monitor] polls and extends, [#snapshot] creates and
-/// deletes snapshots, [#maintain] verifies and trims, [#copy] replicates snapshots.
+/// deletes snapshots, [#maintain] verifies and trims, [#copy] replicates snapshots, and [#backUp]
+/// backs them up.
 final class HostWorker {
   private static final System.Logger LOG = System.getLogger(HostWorker.class.getName());
 
@@ -63,6 +66,7 @@ final class HostWorker {
   private final SnapshotScheduler scheduler;
   private final ScheduledMaintenance maintenance;
   private final SnapshotReplicator replicator;
+  private final BackupScheduler backups;
 
   /// Whether the previous agent's leftovers have been checked.
   private volatile boolean isReady;
@@ -114,6 +118,7 @@ final class HostWorker {
     this.scheduler = new SnapshotScheduler(context);
     this.maintenance = new ScheduledMaintenance(context);
     this.replicator = new SnapshotReplicator(context, hosts);
+    this.backups = new BackupScheduler(context, hosts);
   }
 
   ManagedHost host() {
@@ -372,13 +377,31 @@ final class HostWorker {
         : replicator.round();
   }
 
+  /// Backs up snapshots, and maintains the repositories.
+  ///
+  /// @return when more is due
+  Instant backUp() throws StorageSystemException, IOException {
+    var seen = recent;
+    boolean isBackedUp =
+        state.configuration().get().policies().stream()
+            .anyMatch(policy -> !policy.backups().isEmpty() && selectsHost(policy));
+    if (!isReady || (seen == null && !isBackedUp)) {
+      return time.instant().plus(MIN_POLL_INTERVAL);
+    }
+    return backups.round(
+        seen != null && (isWithin(RECENT, seen) || !isBackedUp)
+            ? seen
+            : host.system().basicInventory());
+  }
+
+  private boolean selectsHost(PolicySettings policy) {
+    return policy.enabled()
+        && policy.volumes().stream().anyMatch(selector -> selector.host().matches(host.name()));
+  }
+
   /// Whether any policy copies this host's snapshots.
   private boolean isCopied() {
     return state.configuration().get().policies().stream()
-        .anyMatch(policy ->
-            policy.enabled()
-                && !policy.copies().isEmpty()
-                && policy.volumes().stream()
-                    .anyMatch(selector -> selector.host().matches(host.name())));
+        .anyMatch(policy -> !policy.copies().isEmpty() && selectsHost(policy));
   }
 }

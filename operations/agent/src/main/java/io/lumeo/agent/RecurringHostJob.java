@@ -18,6 +18,12 @@ public record RecurringHostJob(Kind kind, String id) {
     COPY,
     /// Comparing those copies with their sources.
     COMPARISON,
+    /// Verifying a policy's backups.
+    BACKUP_VERIFICATION,
+    /// Freeing the data of expired backups.
+    BACKUP_PRUNE,
+    /// Restoring a backup as a test.
+    BACKUP_DRILL,
     TRIM
   }
 

@@ -269,6 +269,35 @@ public final class BuiltInAlertRules {
                       "If no snapshots were created, fix the snapshot policy first;"
                           + " otherwise check why replication fails or is slow."),
                   RemedyAction.LIST_AUDIT_LOG.of("", "snapshot.copy").readOnly());
+      case BACKUP_FAILED ->
+          new RuleBuilder(new Gauge(Metric.BACKUP_FAILED), FLAG)
+              .above(warning(1))
+              .minutes(15, 0)
+              .remedies(
+                  RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}").readOnly(),
+                  manual("Fix the error; the agent then continues where it stopped."));
+      case BACKUP_OLD ->
+          new RuleBuilder(new Age(Metric.BACKED_UP_TO_TIMESTAMP_SECONDS), SECONDS)
+              .above(warning(2 * DAY))
+              .minutes(0, 0)
+              .remedies(
+                  RemedyAction.SHOW_POLICY.of("{policy}").readOnly(),
+                  manual(
+                      "If no snapshots were created, fix the snapshot policy first; otherwise check why backups fail or are slow."),
+                  RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "backup.create").readOnly());
+      case BACKUP_VERIFICATION_FAILED ->
+          flag(Metric.BACKUP_VERIFICATION_FAILED, CRITICAL)
+              .remedies(
+                  RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "backup.verify").readOnly(),
+                  manual(
+                      "Check the repository's storage, verify all its backups, and forget those that stay damaged."));
+      case BACKUP_HOLDS_FILL_POOL ->
+          share(new Gauge(Metric.BACKUP_HOLDS_POOL_USED_RATIO))
+              .above(warning(0.80))
+              .remedies(
+                  RemedyAction.EXPLAIN_RETENTION.of("{host}").readOnly(),
+                  manual(
+                      "Get the backups running or extend the pool; as a last resort, release the oldest held snapshots."));
       case HOST_DOWN ->
           new RuleBuilder(new Gauge(Metric.HOST_UP), FLAG)
               .below(critical(1))

@@ -37,6 +37,11 @@ public final class SecretReader {
     return new SecretReader(environment, listener.andThen(other));
   }
 
+  /// An environment variable of the process, for libraries that find their secrets themselves.
+  public Optional<String> variable(String name) {
+    return environment.apply(name);
+  }
+
   /// Reads a secret.
   ///
   /// @throws IOException if it is missing, empty or world-readable; the message never contains the

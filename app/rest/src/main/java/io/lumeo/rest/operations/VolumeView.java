@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// @param holders the names of its holds
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
 /// @param isDivergedCopy whether it is a copy that differs from its source
+/// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
 /// @param mountPoint null if it is not mounted
 /// @param isUnlocked null if it is not encrypted
@@ -83,6 +84,7 @@ public record VolumeView(
     boolean isReadOnly,
     boolean isIncompleteCopy,
     boolean isDivergedCopy,
+    @Nullable Instant backedUpAt,
     @Nullable String fileSystem,
     @Nullable String mountPoint,
     @Nullable Long fileSystemSizeBytes,
@@ -164,6 +166,7 @@ public record VolumeView(
         volume.readOnly(),
         volume.isIncompleteCopy(),
         volume.tags().contains(VolumeTags.DIVERGED),
+        VolumeTags.lastBackupIn(volume.tags()).orElse(null),
         fileSystem == null ? null : fileSystem.type(),
         fileSystem == null ? null : fileSystem.mountPoint(),
         size(mounted),

@@ -77,6 +77,7 @@ final class AlertSettingsResolver {
       case LATENCY_HIGH -> ofVolumes(rule, Limits::latencySeconds, monitors, inventories);
       case VERIFICATION_OLD -> ofVerifications(rule, configuration);
       case COPY_OLD -> ofCopies(rule, configuration);
+      case BACKUP_OLD -> ofBackups(rule, configuration);
       default -> rule;
     };
   }
@@ -114,6 +115,16 @@ final class AlertSettingsResolver {
     for (var policy : configuration.policies()) {
       for (var copies : policy.copies()) {
         ages.put(Map.of("policy", policy.id(), "target", copies.to()), copies.maximumAge());
+      }
+    }
+    return onEveryHost(rule, ages, configuration);
+  }
+
+  private static AlertRule ofBackups(AlertRule rule, Configuration configuration) {
+    var ages = new HashMap<Map<String, String>, Duration>();
+    for (var policy : configuration.policies()) {
+      for (var backups : policy.backups()) {
+        ages.put(Map.of("policy", policy.id(), "target", backups.name()), backups.maximumAge());
       }
     }
     return onEveryHost(rule, ages, configuration);

@@ -156,6 +156,16 @@ record PolicyMetrics(JobRunHistory runs, List<PolicySettings> policies) {
     var seen = new ArrayList<MetricSample>();
     for (var state : states(host, inventory, now)) {
       seen.addAll(of(host, state, problems, now));
+      for (var backups : state.policy().backups()) {
+        var begunAt =
+            runs.firstSeen(
+                    new RecurringHostJob(RecurringHostJob.Kind.BACKUP_VERIFICATION, backups.id()),
+                    host)
+                .orElse(state.begunAt());
+        seen.addAll(
+            new BackupMetrics(state.policy(), backups, host, begunAt, problems)
+                .samples(inventory, now));
+      }
     }
     if (inventory != null) {
       for (var left : RetentionRun.orphanedSnapshots(inventory, ids()).entrySet()) {

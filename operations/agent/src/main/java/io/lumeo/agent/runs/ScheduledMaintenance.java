@@ -73,8 +73,14 @@ public final class ScheduledMaintenance {
                   "the run of %s was interrupted".formatted(run.scheduledAt()));
           context.end(run, JobRunRecord.Result.INTERRUPTED, "the run was interrupted");
         }
-        case SNAPSHOT, RETENTION, COPY, COMPARISON -> {
-          // SnapshotScheduler and Replicator handle these.
+        case SNAPSHOT,
+            RETENTION,
+            COPY,
+            COMPARISON,
+            BACKUP_VERIFICATION,
+            BACKUP_PRUNE,
+            BACKUP_DRILL -> {
+          // Their own schedulers handle these.
         }
       }
     }

@@ -232,6 +232,9 @@ sealed interface SnapshotCreationDecision {
           RetentionPlanner.classesAt(snapshots, policy.retention(), volume.uuid(), context.now());
       var tags = SnapshotTags.of(key, volume.uuid(), classes);
       tags.remove(VolumeTags.MANAGED); // the system adds it
+      if (store == null) {
+        policy.settings().backups().forEach(backups -> tags.add(VolumeTags.hold(backups.id())));
+      }
       var name = name();
       return new Create(
           new Change.CreateSnapshot(

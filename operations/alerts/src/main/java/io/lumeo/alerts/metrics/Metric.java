@@ -48,6 +48,9 @@ public enum Metric {
       Type.INFO, "host vg pool lv uuid kind origin", "Identifies the volume through its labels."),
   LV_SIZE_BYTES("host vg pool lv", "Size of the volume."),
   LV_MAPPED_BYTES("host vg pool lv", "Mapped space of a thin volume, including shared blocks."),
+  LV_BACKUP_TIMESTAMP_SECONDS(
+      "host vg pool lv",
+      "Time of the snapshot in the volume's last good backup; 0 if it has none."),
   SNAPSHOT_CREATED_TIMESTAMP_SECONDS("host vg pool lv", "Creation time of the snapshot."),
   SNAPSHOT_COW_USED_RATIO(
       "host vg pool lv", "Used fraction of a classic snapshot's copy-on-write space, 0 to 1."),
@@ -105,6 +108,16 @@ public enum Metric {
   COPY_FAILED(
       "host policy target",
       "1 as long as a snapshot of the policy cannot be copied to the target."),
+  BACKED_UP_TO_TIMESTAMP_SECONDS(
+      "host policy target",
+      "The oldest of the last good backups of the policy's volumes; a volume without one counts from when it was first due."),
+  BACKUP_FAILED(
+      "host policy target", "1 as long as a backup, verification, prune or drill cannot run."),
+  BACKUP_VERIFICATION_FAILED(
+      "host policy target", "1 if the last verification, prune or drill found a damaged backup."),
+  BACKUP_HOLDS_POOL_USED_RATIO(
+      "host policy target",
+      "Used share of the fullest pool with expired snapshots that are held for the backups; otherwise 0."),
   EXTENSION_FAILED("host target", "1 if the last extension of the target failed."),
   OPERATIONS_TOTAL(Type.COUNTER, "op result", "Operations on storage."),
   OPERATION_DURATION_SECONDS(Type.HISTOGRAM, "op", "How long operations on storage took."),

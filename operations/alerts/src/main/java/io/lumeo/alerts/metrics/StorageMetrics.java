@@ -320,6 +320,14 @@ public final class StorageMetrics {
     addSample(
         Metric.LV_INFO, with(labels, "uuid", volume.uuid(), "kind", kind, "origin", origin), 1);
     addSample(Metric.LV_SIZE_BYTES, labels, volume.sizeBytes());
+    if (!volume.isSnapshot()
+        && !volume.isIncompleteCopy()
+        && !VolumeTags.isInTrash(volume.tags())) {
+      addSample(
+          Metric.LV_BACKUP_TIMESTAMP_SECONDS,
+          labels,
+          seconds(VolumeTags.lastBackupIn(volume.tags()).orElse(Instant.EPOCH)));
+    }
     var createdAt = volume.createdAt();
     if (volume.isSnapshot() && createdAt != null) {
       addSample(Metric.SNAPSHOT_CREATED_TIMESTAMP_SECONDS, labels, seconds(createdAt));

@@ -35,6 +35,7 @@ public record PolicySettings(
     Optional<DomainSettings> domain,
     Optional<SnapshotVerificationSettings> verification,
     List<SnapshotCopySettings> copies,
+    List<BackupSettings> backups,
     Optional<MigrationSettings> migration,
     Optional<SecretSource> ping) {
   private static final ConfigSection<MinFreeSpaceRule> MINIMUM_FREE =
@@ -96,7 +97,8 @@ public record PolicySettings(
               "verification",
               SnapshotVerificationSettings.SECTION,
               "scheduled checks that snapshots are readable")
-          .list("copies", SnapshotCopySettings.SECTION, "replication and backup destinations")
+          .list("copies", SnapshotCopySettings.SECTION, "replication destinations")
+          .list("backups", BackupSettings.SECTION, "backup repositories")
           .optional(
               "migration",
               MigrationSettings.SECTION,
@@ -111,7 +113,9 @@ public record PolicySettings(
           .computed("together", values -> values.is("together", true) || values.has("domain"))
           .computed("retention", PolicySettings::retentionOf)
           .computed("copies", SnapshotCopySettings::of)
+          .computed("backups", BackupSettings::of)
           .withCheck(SnapshotCopySettings::check)
+          .withCheck(BackupSettings::check)
           .withCheck(MigrationSettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its
@@ -133,6 +137,7 @@ public record PolicySettings(
         List.of(),
         Optional.empty(),
         destination.verification(),
+        List.of(),
         List.of(),
         Optional.empty(),
         Optional.empty());

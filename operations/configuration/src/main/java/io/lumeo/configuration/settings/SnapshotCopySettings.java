@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// The settings for replicating or backing up a policy's snapshots to another host.
+/// The settings for replicating a policy's snapshots to another host.
 ///
 /// @param id the derived policy id that owns them at the destination: `databases.on.backup`
 /// @param pool the destination thin pool, `vg0/thin`; empty if the host has only one
@@ -31,7 +31,7 @@ public record SnapshotCopySettings(
     Duration maximumAge) {
   private static final String ON = ".on.";
   private static final int MAX_ID_LENGTH = 63;
-  private static final ConfigScalarType<String> THIN_POOL =
+  static final ConfigScalarType<String> THIN_POOL =
       ConfigScalarType.matching(
           "a thin pool, such as vg0/thin",
           "^[A-Za-z0-9+_.][A-Za-z0-9+_.-]*(/[A-Za-z0-9+_.][A-Za-z0-9+_.-]*)?$");
@@ -39,9 +39,7 @@ public record SnapshotCopySettings(
   /// Yields the unbound values, because the id and the checks depend on the policy.
   static final ConfigSection<ConfigValues> SECTION =
       new ConfigSection<>(
-              "copies",
-              "Replication or backup of a policy's snapshots to another host",
-              values -> values)
+              "copies", "Replication of a policy's snapshots to another host", values -> values)
           .required(
               "to",
               ConfigScalarTypes.reference(ConfigParseContext.Namespace.HOST),

@@ -4,6 +4,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
@@ -68,6 +69,15 @@ final class PolicyFormatter {
             settings.timetable().zone(),
             settings.sentinels().size(),
             settings.manifest().map(file -> ", manifest " + file).orElse(""));
+  }
+
+  /// `offsite: s3://backups/host1, after each snapshot`.
+  static String backups(BackupSettings settings) {
+    return "%s: %s, %s"
+        .formatted(
+            settings.name(),
+            settings.repository(),
+            settings.schedule().orElse("after each snapshot"));
   }
 
   /// `backup vg1/copies: alpha up to 2026-03-01T12:00:00Z`, one for each host that has copies.

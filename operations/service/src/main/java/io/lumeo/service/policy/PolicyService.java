@@ -74,6 +74,7 @@ public record PolicyService(ServiceContext context) {
       List<String> hooks,
       @Nullable String verification,
       List<String> copies,
+      List<String> backups,
       Instant next) {}
 
   /// The result of an edit.
@@ -310,10 +311,11 @@ public record PolicyService(ServiceContext context) {
         policy.before().isEmpty()
             && policy.after().isEmpty()
             && policy.domain().isEmpty()
-            && policy.copies().isEmpty();
+            && policy.copies().isEmpty()
+            && policy.backups().isEmpty();
     if (!isPlain) {
       throw new StorageException.Denied(
-          ("policy '%s' runs hook commands or replicates snapshots, so only an"
+          ("policy '%s' runs hook commands or sends snapshots elsewhere, so only an"
                   + " administrator can change its volumes")
               .formatted(policy.id()));
     }
@@ -345,6 +347,7 @@ public record PolicyService(ServiceContext context) {
         PolicyFormatter.hooks(settings),
         settings.verification().map(PolicyFormatter::verification).orElse(null),
         PolicyFormatter.copies(settings, status.copies()),
+        settings.backups().stream().map(PolicyFormatter::backups).toList(),
         nextRun(resolved));
   }
 

@@ -1,0 +1,229 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.SnapshotUploader;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.objects.ObjectLockRequest;
+import io.lumeo.policies.CronSchedule;
+import io.lumeo.policies.RetentionCandidate;
+import io.lumeo.policies.RetentionPlan;
+import io.lumeo.policies.RetentionPlanner;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Cancelled;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Backs up the snapshots that wait for one destination, and expires old backups.
+///
+/// The state is in tags. A policy creates each snapshot with a hold for every destination. The hold
+/// is released when the snapshot is backed up, or when newer snapshots mean that the destination's
+/// retention would not keep it. The latest snapshot that was backed up gets the base hold.
+record BackupBacklog(BackupDestination destination) {
+  /// Releases the holds that are not needed, without contacting the repository.
+  ///
+  /// @return the snapshots that still wait, oldest first
+  List<Volume> releaseUnneeded(Inventory inventory) throws StorageSystemException {
+    var waiting = new ArrayList<Volume>();
+    // A snapshot that is not due yet must not displace one that is.
+    for (var group :
+        held(inventory, settings().id()).collect(Collectors.partitioningBy(this::isDue)).values()) {
+      waiting.addAll(releaseUnwanted(group, List.of()));
+    }
+    var needed = VolumeSelection.uuids(destination.volumes(inventory));
+    waiting.forEach(snapshot -> needed.add(SnapshotCopier.originOf(snapshot)));
+    for (var base : held(inventory, settings().baseHold()).toList()) {
+      if (!needed.contains(SnapshotCopier.originOf(base))) {
+        destination.changeHolds(base, List.of(), List.of(settings().baseHold()));
+      }
+    }
+    waiting.sort(Comparator.comparing(SnapshotCopier::takenAt));
+    return waiting;
+  }
+
+  /// The first time of the schedule from the snapshot's own scheduled time on, so that equal
+  /// schedules do not race.
+  Instant dueAt(Volume snapshot) {
+    var run = SnapshotTags.run(snapshot.tags());
+    var scheduledAt = run == null ? SnapshotCopier.takenAt(snapshot) : run.scheduledAt();
+    return settings()
+        .schedule()
+        .map(schedule ->
+            CronSchedule.parse(schedule, settings().id())
+                .next(scheduledAt.minusSeconds(1), settings().retention().zone()))
+        .orElse(Instant.MIN);
+  }
+
+  boolean isDue(Volume snapshot) {
+    return !dueAt(snapshot).isAfter(destination.context().now());
+  }
+
+  /// Backs up snapshots. One that fails does not keep the others from being tried.
+  ///
+  /// @throws StorageSystemException the first failure
+  void backUp(List<Volume> due) throws StorageSystemException, IOException {
+    var volumes = due.stream().map(SnapshotCopier::originOf).collect(Collectors.toSet());
+    var failures = new ArrayList<StorageSystemException>();
+    for (var snapshot : releaseUnwanted(due, destination.backupsOf(volumes))) {
+      try {
+        backUp(snapshot.uuid());
+      } catch (Cancelled | StorageSystemException.Unreachable stop) {
+        throw stop;
+      } catch (StorageSystemException failure) {
+        failures.add(failure);
+      }
+    }
+    expire(destination.backupsOf(volumes));
+    if (!failures.isEmpty()) {
+      throw failures.getFirst();
+    }
+  }
+
+  private void backUp(String uuid) throws StorageSystemException, IOException {
+    var context = destination.context();
+    var inventory = context.system().basicInventory();
+    var snapshot = inventory.volume(uuid).orElse(null);
+    if (snapshot == null) {
+      return; // an administrator has released and deleted it
+    }
+    var retention =
+        settings()
+            .lockFor()
+            .map(period ->
+                ObjectLockRequest.of(
+                    ObjectLockRequest.Mode.valueOf(settings().lockMode().name()),
+                    context.now(),
+                    period));
+    var options =
+        new SnapshotUploader.UploadOptions(
+            snapshot.name(), settings().id(), retention.orElse(null));
+    var done =
+        destination
+            .run()
+            .create(
+                context.host(),
+                inventory,
+                snapshot,
+                destination.repository(),
+                options,
+                destination.progress());
+    destination.run().recordNewBackup(context.host(), done.backup());
+    moveBase(inventory, snapshot);
+  }
+
+  /// The snapshot's own hold goes last, so that an interruption repeats these steps.
+  private void moveBase(Inventory inventory, Volume snapshot) throws StorageSystemException {
+    var base = List.of(settings().baseHold());
+    boolean isLatest = true;
+    for (var other : held(inventory, settings().baseHold()).toList()) {
+      if (!other.equals(snapshot)
+          && SnapshotCopier.originOf(other).equals(SnapshotCopier.originOf(snapshot))) {
+        if (SnapshotCopier.takenAt(other).isAfter(SnapshotCopier.takenAt(snapshot))) {
+          isLatest = false;
+        } else {
+          destination.changeHolds(other, List.of(), base);
+        }
+      }
+    }
+    destination.changeHolds(snapshot, isLatest ? base : List.of(), List.of(settings().id()));
+  }
+
+  /// Returns the others. A snapshot that has a backup is uploaded again, which repairs that.
+  private List<Volume> releaseUnwanted(List<Volume> snapshots, List<VolumeBackup> backups)
+      throws StorageSystemException {
+    var candidates = new HashMap<String, RetentionCandidate>();
+    backups.forEach(backup ->
+        candidates.put(
+            backup.snapshotUuid(),
+            candidate(backup.snapshotUuid(), backup.volumeUuid(), backup.takenAt())));
+    snapshots.stream()
+        .filter(Volume::readOnly)
+        .forEach(one ->
+            candidates.put(
+                one.uuid(),
+                candidate(one.uuid(), SnapshotCopier.originOf(one), SnapshotCopier.takenAt(one))));
+    var kept =
+        plan(candidates.values()).kept().stream()
+            .map(RetentionCandidate::uuid)
+            .collect(Collectors.toSet());
+    var wanted = new ArrayList<Volume>();
+    for (var snapshot : snapshots) {
+      if (snapshot.readOnly() && kept.contains(snapshot.uuid())) {
+        wanted.add(snapshot);
+      } else {
+        destination.changeHolds(snapshot, List.of(), List.of(settings().id()));
+      }
+    }
+    return wanted;
+  }
+
+  private void expire(List<VolumeBackup> backups) throws StorageSystemException, IOException {
+    var deletions =
+        plan(
+                backups.stream()
+                    .map(backup -> candidate(backup.id(), backup.volumeUuid(), backup.takenAt()))
+                    .toList())
+            .deletions()
+            .stream()
+            .map(RetentionCandidate::uuid)
+            .collect(Collectors.toSet());
+    var expired = backups.stream().filter(backup -> deletions.contains(backup.id())).toList();
+    if (!expired.isEmpty()) {
+      var repository = destination.repository();
+      var title =
+          "%s in %s"
+              .formatted(
+                  expired.stream().map(VolumeBackup::name).collect(Collectors.joining(", ")),
+                  repository.name());
+      destination
+          .run()
+          .audit()
+          .recorded(
+              "backup.forget",
+              destination.context().host(),
+              settings().id(),
+              title,
+              () -> {
+                repository.forget(expired.stream().map(VolumeBackup::resticId).toList());
+                return title;
+              },
+              Function.identity());
+    }
+  }
+
+  private RetentionPlan plan(Collection<RetentionCandidate> candidates) {
+    return RetentionPlanner.plan(
+        candidates,
+        settings().retention(),
+        destination.context().now(),
+        destination.context().clockMoved().get());
+  }
+
+  private RetentionCandidate candidate(String id, String volume, Instant takenAt) {
+    return RetentionCandidate.planned(id, volume, takenAt, settings().id());
+  }
+
+  /// Another installation's policy may have the same id.
+  private static Stream<Volume> held(Inventory inventory, String holder) {
+    return VolumeSelection.snapshotVolumes(inventory)
+        .filter(snapshot -> snapshot.tags().contains(VolumeTags.hold(holder)))
+        .filter(snapshot ->
+            !VolumeTags.hasPolicy(snapshot.tags()) || SnapshotTags.run(snapshot.tags()) != null);
+  }
+
+  private BackupSettings settings() {
+    return destination.settings();
+  }
+}

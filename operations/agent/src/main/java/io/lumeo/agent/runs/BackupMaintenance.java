@@ -1,0 +1,131 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ManagedHost;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.settings.BackupSettings;
+import io.lumeo.copies.backup.BackupImage;
+import io.lumeo.copies.backup.SnapshotDownloader;
+import io.lumeo.copies.backup.SnapshotUploader;
+import io.lumeo.copies.backup.VerificationReport;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.restic.RepositoryChecker.DataSample;
+import io.lumeo.copies.restic.RepositoryPruner;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.Damaged;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Verifies, prunes and rehearses restoring one destination's backups.
+///
+/// @param hosts finds a currently managed host by its name
+record BackupMaintenance(
+    BackupDestination destination, Function<String, Optional<ManagedHost>> hosts) {
+  /// Checks the backups of this host's volumes, even deleted ones, and reads one sample of their
+  /// data. Damaged backups no longer count, and are queued again if their snapshots still exist.
+  ///
+  /// @param round the number of earlier verifications, which selects the sample
+  /// @throws Damaged if a backup is damaged
+  String verify(long round) throws StorageSystemException, IOException {
+    var context = destination.context();
+    var settings = destination.settings();
+    var inventory = context.system().basicInventory();
+    var volumes = destination.volumes(inventory);
+    var selected = VolumeSelection.uuids(volumes);
+    var host = SnapshotUploader.hostOf(context.system());
+    var backups =
+        destination.backups(
+            backup -> selected.contains(backup.volumeUuid()) || backup.host().equals(host));
+    var ids = backups.stream().map(VolumeBackup::resticId).collect(Collectors.toSet());
+    var sample = new DataSample((int) (round % settings.verifyParts()) + 1, settings.verifyParts());
+    var report =
+        VerificationReport.run(
+            destination.repository(),
+            snapshot -> ids.contains(snapshot.id()),
+            sample,
+            destination.progress());
+    var damaged = report.affectedIds();
+    var latestGood = new HashMap<String, Instant>();
+    for (var backup : backups) {
+      var snapshot =
+          inventory
+              .volume(backup.snapshotUuid())
+              .filter(found -> !VolumeTags.isInTrash(found.tags()));
+      if (!damaged.contains(backup.id())) {
+        latestGood.put(backup.volumeUuid(), backup.takenAt());
+      } else if (snapshot.isPresent()) {
+        destination.changeHolds(snapshot.get(), List.of(settings.id()), List.of());
+      }
+    }
+    for (var volume : volumes) {
+      destination
+          .run()
+          .recordLastBackup(context.host(), volume, settings.id(), latestGood.get(volume.uuid()));
+    }
+    if (!damaged.isEmpty()) {
+      throw new Damaged(
+          report.damage().stream()
+              .filter(object -> !object.affected().isEmpty())
+              .limit(5)
+              .map(VerificationReport.DamagedObject::describe)
+              .collect(Collectors.joining("; ")));
+    }
+    return "verified %d backups and read part %d of %d, %s"
+        .formatted(
+            report.verified(),
+            sample.part(),
+            sample.parts(),
+            HumanFormat.bytes(report.readBytes()));
+  }
+
+  String prune() throws StorageSystemException {
+    return HumanFormat.bytes(
+            RepositoryPruner.prune(destination.repository(), destination.progress()).freedBytes())
+        + " freed";
+  }
+
+  /// Restores the latest backup of one volume into a temporary volume.
+  ///
+  /// @param round the number of earlier drills, which selects the volume
+  String drill(BackupSettings.DrillSettings drill, long round) throws StorageSystemException {
+    var context = destination.context();
+    var latest = new TreeMap<String, VolumeBackup>();
+    destination
+        .backupsOf(VolumeSelection.uuids(destination.volumes(context.system().basicInventory())))
+        .forEach(backup -> latest.put(backup.volumeUuid(), backup));
+    if (latest.isEmpty()) {
+      return "there is no backup to restore yet";
+    }
+    var backup = List.copyOf(latest.values()).get((int) (round % latest.size()));
+    var host =
+        drill.to().isEmpty()
+            ? context.host()
+            : hosts
+                .apply(drill.to().get())
+                .orElseThrow(() ->
+                    new StorageSystemException.Unreachable(
+                        "host %s is not managed yet".formatted(drill.to().get())));
+    SnapshotCopyRun.checkReadable(host);
+    var applier = destination.run().audit().applier();
+    var tag = VolumeTags.drill(destination.settings().id() + ":" + context.name());
+    for (var leftover : host.system().basicInventory().volumes()) {
+      if (leftover.isIncompleteCopy() && leftover.tags().contains(tag)) {
+        applier.applyOrThrow(host.system(), new Change.Purge(leftover.uuid()));
+      }
+    }
+    var target = SnapshotCopyTarget.on(host, drill.pool());
+    var image = BackupImage.open(destination.repository(), backup, destination.progress());
+    long bytes =
+        new SnapshotDownloader(
+                image, host.system(), target.inventory(), target.pool(), destination.progress())
+            .rehearse(target.freeName("drill-" + backup.volume()), tag, applier);
+    return "restored and verified %s, %s".formatted(backup.name(), HumanFormat.bytes(bytes));
+  }
+}

@@ -1,0 +1,261 @@
+package io.lumeo.agent.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentFixture;
+import io.lumeo.agent.runs.BackupScheduler;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.alerts.metrics.MetricSample;
+import io.lumeo.alerts.metrics.StorageMetrics;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.copies.backup.BackupListing;
+import io.lumeo.copies.backup.VerificationReport;
+import io.lumeo.copies.backup.VolumeBackup;
+import io.lumeo.copies.objects.ObjectStores;
+import io.lumeo.copies.objects.RateLimiter;
+import io.lumeo.copies.restic.RepositoryChecker.DataSample;
+import io.lumeo.copies.restic.ResticRepository;
+import io.lumeo.copies.restic.ResticSnapshot;
+import io.lumeo.copies.restic.ScryptCost;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.content.VolumeRange;
+import io.lumeo.storage.naming.VolumeTags;
+import io.lumeo.testing.InMemoryStorageSystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs a policy's backups for simulated weeks, and checks its holds, tags and metrics.
+class BackupSchedulerTest {
+  private static final long GIB = AgentFixture.GIB;
+  private static final String ID = "p.to.offsite";
+  private static final int BLOCK = 64 << 10;
+
+  @TempDir Path directory;
+  private AgentFixture place;
+  private Configuration configuration;
+  private InMemoryStorageSystem host;
+  private String home;
+  private Path disk;
+  private ResticRepository repository;
+  private SnapshotScheduler snapshots;
+  private BackupScheduler backups;
+  private long written;
+
+  @BeforeEach
+  void begin() throws Exception {
+    place = new AgentFixture(directory);
+    host =
+        new InMemoryStorageSystem("host", place.time)
+            .group("vg0", 100 * GIB)
+            .thinPool("vg0", "thin", GIB, GIB);
+    home = host.thinVolume("thin", "home", GIB);
+    disk = Files.createDirectory(directory.resolve("disk"));
+    Files.setPosixFilePermissions(
+        Files.writeString(directory.resolve("password"), "secret\n"),
+        PosixFilePermissions.fromString("rw-------"));
+    var store =
+        ObjectStores.open(
+            disk.resolve("repository").toString(), _ -> Optional.empty(), RateLimiter.unlimited());
+    repository = ResticRepository.create(store, "secret", place.time, new ScryptCost(2, 2, 1));
+    snapshots = new SnapshotScheduler(place.on(AgentFixture.host(host)));
+    backups = new BackupScheduler(place.on(AgentFixture.host(host)), _ -> Optional.empty());
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    place.close();
+  }
+
+  @Test
+  void backupsAreIncrementalAndFollowTheirOwnRetention() throws Exception {
+    configure("0 12 * * *", "");
+    assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isZero();
+
+    pass(9, Duration.ofDays(1));
+
+    assertThat(backupTimes()).containsExactly(daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
+    assertThat(heldBy(ID)).isEmpty();
+    assertThat(heldBy(ID + ".base")).containsExactly(daysAgo(0));
+    assertThat(place.records("backup.create").getLast().entry().reason())
+        .contains("incremental from");
+    assertThat(place.results("backup.verify")).hasSize(9).containsOnly(AuditResult.DONE);
+    assertThat(place.results("backup.prune")).isNotEmpty().containsOnly(AuditResult.DONE);
+    assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isEqualTo(daysAgo(0).getEpochSecond());
+    assertThat(metric("lumeo_backed_up_to_timestamp_seconds"))
+        .isEqualTo(daysAgo(0).getEpochSecond());
+    assertThat(place.problems().all()).isEmpty();
+  }
+
+  @Test
+  void aScheduleBacksUpOnlyTheSnapshotsThatItsRetentionKeeps() throws Exception {
+    configure("0 * * * *", "schedule: 0 12 * * *");
+
+    pass(23, Duration.ofHours(1));
+    assertThat(backupTimes()).isEmpty();
+    assertThat(heldBy(ID)).hasSize(2);
+    pass(1, Duration.ofHours(1));
+
+    assertThat(backupTimes()).containsExactly(Instant.parse("2026-03-01T23:00:00Z"), daysAgo(0));
+  }
+
+  @Test
+  void snapshotsAreHeldDuringAnOutageWithAnAlertIfThePoolFills() throws Exception {
+    configure("0 12 * * *", "");
+    pass(1, Duration.ofDays(1));
+    Files.move(disk, directory.resolve("unmounted"));
+
+    pass(6, Duration.ofDays(1));
+    host.write(home, GIB * 9 / 10);
+
+    assertThat(heldBy(ID))
+        .containsExactlyInAnyOrder(daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
+    assertThat(heldBy(ID + ".base")).containsExactly(daysAgo(6));
+    assertThat(disk).doesNotExist();
+    assertThat(metric("lumeo_backup_failed")).isOne();
+    assertThat(metric("lumeo_backup_holds_pool_used_ratio")).isGreaterThan(0.8);
+    assertThat(sample("lumeo_backed_up_to_timestamp_seconds").because())
+        .contains("home was backed up as of " + daysAgo(6));
+
+    Files.move(directory.resolve("unmounted"), disk);
+    pass(1, Duration.ofDays(1));
+
+    assertThat(backupTimes()).containsExactly(daysAgo(3), daysAgo(2), daysAgo(1), daysAgo(0));
+    assertThat(metric("lumeo_backup_failed")).isZero();
+    assertThat(metric("lumeo_backup_holds_pool_used_ratio")).isZero();
+  }
+
+  @Test
+  void theRotatingSampleFindsDamageAndTheBackupIsRepaired() throws Exception {
+    configure("0 12 * * *", "verifySchedule: 0 * * * *\nverifyParts: 3");
+    pass(1, Duration.ofDays(1));
+    try (var files = Files.walk(disk.resolve("repository/data"))) {
+      for (var pack : files.filter(Files::isRegularFile).toList()) {
+        var bytes = Files.readAllBytes(pack);
+        bytes[20] ^= 1;
+        Files.write(pack, bytes);
+      }
+    }
+
+    pass(1, Duration.ofHours(1));
+    assertThat(sample("lumeo_backup_verification_failed").because()).contains("affected: home@");
+    pass(4, Duration.ofHours(1));
+
+    assertThat(metric("lumeo_backup_verification_failed")).isZero();
+    assertThat(disk.resolve("repository/damaged")).isEmptyDirectory();
+    assertThat(
+            VerificationReport.run(repository, _ -> true, DataSample.ALL, ProgressMonitor.none())
+                .affectedIds())
+        .isEmpty();
+    assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isPositive();
+  }
+
+  @Test
+  void aVolumeWhoseBackupsWereForgottenHasNone() throws Exception {
+    configure("0 12 * * *", "verifySchedule: 0 * * * *");
+    pass(1, Duration.ofDays(1));
+    repository.forget(repository.snapshots().snapshots().stream().map(ResticSnapshot::id).toList());
+
+    pass(1, Duration.ofHours(1));
+
+    assertThat(metric("lumeo_lv_backup_timestamp_seconds")).isZero();
+  }
+
+  @Test
+  void aDrillRestoresIntoATemporaryVolume() throws Exception {
+    configure("0 12 * * *", "drill: {schedule: 0 12 * * *}");
+
+    pass(1, Duration.ofDays(1));
+
+    assertThat(place.records("backup.drill").getLast().entry().reason())
+        .contains("restored and verified home@");
+    assertThat(host.contents().volumes()).hasSize(2);
+  }
+
+  @Test
+  void removingTheBackupsReleasesTheirHolds() throws Exception {
+    configure("0 12 * * *", "");
+    pass(1, Duration.ofDays(1));
+
+    configuration =
+        place.configure("policies: [{id: p, volumes: [{host: host}], schedule: 0 12 * * *}]");
+    backups.round(host.contents());
+
+    assertThat(heldBy(ID + ".base")).isEmpty();
+  }
+
+  private void configure(String schedule, String more) throws Exception {
+    configuration =
+        place.configure(
+            """
+            policies:
+              - id: p
+                volumes: [{host: host}]
+                schedule: %s
+                retention: {daily: 0, weekly: 0, monthly: 0, last: 1, minKeep: 1}
+                backups:
+                  - name: offsite
+                    repository: %s/repository
+                    passwordFile: %s/password
+                    retention: {daily: 4, weekly: 0, monthly: 0, minKeep: 1}
+            %s\
+            """
+                .formatted(schedule, disk, directory, more.indent(8)));
+    pass(1, Duration.ZERO);
+  }
+
+  private void pass(int steps, Duration step) throws Exception {
+    for (int i = 0; i < steps; i++) {
+      place.time.pass(step);
+      host.overwrite(home, new VolumeRange(written++ * BLOCK, BLOCK));
+      snapshots.round(configuration.policies().stream().map(ResolvedPolicy::of).toList());
+      while (!backups.round(host.contents()).isAfter(place.time.instant())) {
+        assertThat(place.records()).hasSizeLessThan(10_000);
+      }
+    }
+  }
+
+  private Instant daysAgo(int days) {
+    return place.time.instant().minus(Duration.ofDays(days));
+  }
+
+  private List<Instant> backupTimes() throws StorageSystemException {
+    return BackupListing.read(repository).backups().stream().map(VolumeBackup::takenAt).toList();
+  }
+
+  private List<Instant> heldBy(String holder) {
+    return host.contents().volumes().stream()
+        .filter(volume -> volume.tags().contains(VolumeTags.hold(holder)))
+        .map(SnapshotCopier::takenAt)
+        .toList();
+  }
+
+  private double metric(String name) {
+    return sample(name).value();
+  }
+
+  private MetricSample sample(String name) {
+    var now = place.time.instant();
+    return Stream.concat(
+            new PolicyMetrics(place.runs(), configuration.policies())
+                .of("host", host.contents(), place.problems().of("host"), now).stream(),
+            StorageMetrics.of(host.contents(), List.of(), now).stream())
+        .filter(sample -> sample.metric().equals(name))
+        .findFirst()
+        .orElseThrow();
+  }
+}
