@@ -19,11 +19,23 @@ record RbdDiffCalculator(CephClient client) {
   ///
   /// @param since the name of an older snapshot of the same image; empty for a full export
   /// @param sinceId that snapshot's id, since names can be reused
-  record DiffRange(String spec, String since, long sinceId) {
+  /// @param wholeObjects whether it has all of each object that differs
+  record DiffRange(String spec, String since, long sinceId, boolean wholeObjects) {
+    DiffRange inWholeObjects() {
+      return new DiffRange(spec, since, sinceId, true);
+    }
+
+    boolean isIncremental() {
+      return !since.isEmpty();
+    }
+
     List<String> line(CephClient client, String verb, String... more) {
       var line = new ArrayList<>(client.rbd(verb));
-      if (!since.isEmpty()) {
+      if (isIncremental()) {
         line.add("--from-snap=" + since);
+      }
+      if (wholeObjects) {
+        line.add("--whole-object");
       }
       line.add(spec);
       line.addAll(List.of(more));
@@ -36,8 +48,8 @@ record RbdDiffCalculator(CephClient client) {
       throws StorageSystemException {
     var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
     return older == null
-        ? new DiffRange(snapshot.spec(), "", 0)
-        : new DiffRange(snapshot.spec(), older.name(), older.id());
+        ? new DiffRange(snapshot.spec(), "", 0, false)
+        : new DiffRange(snapshot.spec(), older.name(), older.id(), false);
   }
 
   private static boolean isOlder(RbdVolume one, RbdVolume other) {
@@ -59,7 +71,7 @@ record RbdDiffCalculator(CephClient client) {
     }
     var range = range(snapshot, base);
     var own = diff(range, snapshot.sizeBytes());
-    if (!range.since().isEmpty()) {
+    if (range.isIncremental()) {
       return own;
     }
     var held =
@@ -69,12 +81,12 @@ record RbdDiffCalculator(CephClient client) {
     return new SnapshotDelta(own.written(), VolumeRange.subtract(held, own.written()));
   }
 
-  private SnapshotDelta diff(DiffRange range, long sizeBytes, String... options)
+  SnapshotDelta diff(DiffRange range, long sizeBytes)
       throws StorageSystemException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     var query =
-        CephClient.jsonCommand(range.line(client, "diff", options))
+        CephClient.jsonCommand(range.line(client, "diff"))
             .withTimeout(CephClient.LONG_TIMEOUT)
             .withOutputLimit(1 << 30);
     long end = 0;
@@ -118,7 +130,7 @@ record RbdDiffCalculator(CephClient client) {
       if (progress.isCancelled()) {
         throw new Cancelled("the space calculation was stopped; nothing is changed");
       }
-      var delta = diff(range(item, before), item.sizeBytes(), "--whole-object");
+      var delta = diff(range(item, before).inWholeObjects(), item.sizeBytes());
       var changed = new ArrayList<>(delta.written());
       changed.addAll(delta.emptied());
       changed.add(new VolumeRange(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));

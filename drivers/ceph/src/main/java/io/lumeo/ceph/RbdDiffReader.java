@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /// Reads an image sequentially from the output of `rbd export-diff`, since no Ceph tool reads a
-/// range of a snapshot. Omitted ranges read as zeroes. Not thread-safe.
+/// range of a snapshot. Ranges that a full export omits read as zeroes. Not thread-safe.
 ///
 /// @see <a href="https://docs.ceph.com/en/latest/dev/rbd-diff/">The format</a>
 final class RbdDiffReader implements AutoCloseable {
@@ -43,6 +43,11 @@ final class RbdDiffReader implements AutoCloseable {
   private long dataFrom;
 
   private long dataEnd;
+
+  /// The range that the export omits before the current record.
+  private long gapFrom;
+
+  private long gapEnd;
 
   RbdDiffReader(CephClient client, RbdDiffCalculator.DiffRange range)
       throws StorageSystemException {
@@ -82,9 +87,11 @@ final class RbdDiffReader implements AutoCloseable {
       throws StorageSystemException {
     position = offset + lengthBytes;
     try {
+      requireNoGapFrom(offset);
       while (dataFrom < position) {
         if (dataFrom == dataEnd) {
           nextRecord();
+          requireNoGapFrom(offset);
         } else if (dataFrom < offset) {
           long skipped = Math.min(offset, dataEnd) - dataFrom;
           in.skipNBytes(skipped);
@@ -102,6 +109,16 @@ final class RbdDiffReader implements AutoCloseable {
     }
   }
 
+  /// What an incremental export omits is unchanged, not empty. It can differ from the earlier `rbd
+  /// diff` if the image's object map has been rebuilt since.
+  private void requireNoGapFrom(long offset) throws IOException {
+    if (range.isIncremental() && Math.max(gapFrom, offset) < Math.min(gapEnd, position)) {
+      throw new IOException(
+          "it lacks byte %d, which 'rbd diff' listed; try again"
+              .formatted(Math.max(gapFrom, offset)));
+    }
+  }
+
   private void nextRecord() throws IOException, StorageSystemException {
     byte tag = next(1).get();
     switch (tag) {
@@ -114,10 +131,14 @@ final class RbdDiffReader implements AutoCloseable {
         if (offset < dataEnd || end < offset) {
           throw RbdDiffCalculator.outOfOrder(range);
         }
-        dataFrom = tag == DATA ? offset : end;
+        gapFrom = dataEnd;
+ gapEnd = offset;
+ dataFrom = tag == DATA ? offset : end;
         dataEnd = end;
       }
       case END -> {
+ gapFrom = dataEnd;
+ gapEnd = Long.MAX_VALUE;
         dataFrom = Long.MAX_VALUE;
         dataEnd = Long.MAX_VALUE;
       }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +28,11 @@ final class RbdDiffStreamCache {
 
   private final Map<String, IdleStream> idleStreams = new ConcurrentHashMap<>();
 
-  private record CachedDelta(RbdDiffCalculator.DiffRange range, List<VolumeRange> written) {}
+  private record CachedDelta(RbdDiffCalculator.DiffRange range, List<VolumeRange> written) {
+    boolean contains(List<VolumeRange> parts) {
+      return VolumeRange.subtract(parts, written).isEmpty();
+    }
+  }
 
   /// One idle period of a stream. Its identity keeps an old timer from closing the stream in a
   /// later period.
@@ -55,22 +59,36 @@ final class RbdDiffStreamCache {
     }
   }
 
-  /// The smallest known range that has all of these parts.
-  synchronized RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts)
+  /// The smallest known range that has all of these parts: the last delta, its whole objects, or the
+  /// entire image. A backup reads the surroundings of each change, which are in the same object.
+  RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts)
       throws StorageSystemException {
+    var cached = incrementalDelta(item);
+    if (cached != null && !cached.contains(parts) && !cached.range().wholeObjects()) {
+      var wider = cached.range().inWholeObjects();
+      var delta = new RbdDiffCalculator(client).diff(wider, item.sizeBytes());
+recordDelta(item, wider, delta);
+cached = new CachedDelta(wider, delta.written());
+    }
+    return cached != null && cached.contains(parts)
+        ? cached.range()
+        : RbdDiffCalculator.range(item, null);
+  }
+
+  /// The item's last delta, if its older snapshot still has the same name; or null.
+  private synchronized @Nullable CachedDelta incrementalDelta(RbdVolume item) throws StorageSystemException {
     var cached = deltas.get(item.uuid());
-    boolean fits =
+    boolean isCurrent =
         cached != null
             && cached.range().spec().equals(item.spec())
             && item.image().snapshots().stream()
                 .anyMatch(older ->
                     older.id() == cached.range().sinceId()
-                        && older.name().equals(cached.range().since()))
-            && VolumeRange.subtract(parts, cached.written()).isEmpty();
-    return fits ? Objects.requireNonNull(cached).range() : RbdDiffCalculator.range(item, null);
+                        && older.name().equals(cached.range().since()));
+    return isCurrent ? cached : null;
   }
 
-  /// Returns a stream that can read that offset. The caller closes or releases it.
+/// Returns a stream that can read that offset. The caller closes or releases it.
   RbdDiffReader acquire(RbdVolume item, RbdDiffCalculator.DiffRange range, long offset)
       throws StorageSystemException {
     var left = idleStreams.remove(item.uuid());

@@ -1,5 +1,6 @@
 package io.lumeo.ceph;
 
+import io.lumeo.storage.content.VolumeRange;
 import static io.lumeo.ceph.CephTestClient.MIB;
 import static io.lumeo.ceph.CephTestClient.SIZE;
 import static io.lumeo.ceph.CephTestClient.snapshotOf;
@@ -276,6 +277,24 @@ abstract class CephDriverContract {
     // Its base is newer than itself, which Ceph cannot compare with.
     assertThat(expectCopied(early, tenant, "early").base()).contains("child-2");
     assertThat(ceph.system().delta(late, early).bytes()).isLessThanOrEqualTo(4 * MIB);
+  }
+
+  @Test
+  void readsTheSurroundingsOfADeltaAsABackupDoes() throws StorageSystemException {
+    var image = ceph.create(pool, "around");
+    ceph.write("rbd/around", 0, (int) SIZE, 1);
+    var early = ceph.snapshot(image, "around-1");
+    ceph.write("rbd/around", MIB, 4096, 2);
+    ceph.write("rbd/around", 5 * MIB, 65536, 0);
+    var late = ceph.snapshot(image, "around-2");
+    var expected = ceph.contentOf(late);
+    ceph.system().delta(late, early);
+
+    for (int offset : List.of((int) MIB - 4096, 5 * (int) MIB - 4096)) {
+      try (var open = ceph.system().open(late, List.of(new VolumeRange(offset, MIB)), false)) {
+        assertThat(open.read(0, (int) MIB)).isEqualTo(expected.slice(offset, (int) MIB));
+      }
+    }
   }
 
   @Test

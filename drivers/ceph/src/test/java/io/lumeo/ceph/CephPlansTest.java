@@ -572,6 +572,43 @@ class CephPlansTest {
   }
 
   @Test
+  void theSurroundingsOfAChangeAreReadFromAnExportOfChangedObjects() throws StorageSystemException {
+    ceph.write("rbd/db", MIB, 4096, 3);
+    var tuesday = ceph.snapshot(db, "tuesday");
+    ceph.write("rbd/db", MIB + 4096, 4096, 4);
+    var wednesday = ceph.snapshot(db, "wednesday");
+    ceph.system().delta(wednesday, tuesday);
+
+    try (var open = ceph.system().open(wednesday, List.of(new VolumeRange(MIB, 8192)), false)) {
+      var bytes = open.read(0, 8192);
+      assertThat(new byte[] {bytes.get(0), bytes.get(4096)}).containsExactly(3, 4);
+    }
+
+    assertThat(host.ran)
+        .filteredOn(command -> command.arguments().contains("export-diff"))
+        .singleElement()
+        .satisfies(export ->
+            assertThat(export.arguments())
+                .contains("--whole-object")
+                .anyMatch(it -> it.startsWith("--from-snap")));
+  }
+
+  @Test
+  void whatAnIncrementalExportOmitsDoesNotReadAsZeroes() throws StorageSystemException {
+    var tuesday = ceph.snapshot(db, "tuesday");
+    ceph.write("rbd/db", MIB, 4096, 3);
+    ceph.snapshot(db, "wednesday");
+    var range = new RbdDiffCalculator.DiffRange("rbd/db@wednesday", "tuesday", 0, false);
+
+    for (long omitted : List.of(MIB - 512L, MIB + 4096L)) {
+      try (var export = new RbdDiffReader(new CephClient(host, CephSettings.of("ceph", Map.of())), range)) {
+        assertThatThrownBy(() -> export.read(omitted, new byte[512], 0, 512))
+            .hasMessageContaining("lacks byte " + omitted);
+      }
+    }
+  }
+
+  @Test
   void anExportSurvivesDeltaEviction() throws StorageSystemException {
     ceph.write("rbd/db", MIB, 4096, 3);
     var tuesday = ceph.snapshot(db, "tuesday");
