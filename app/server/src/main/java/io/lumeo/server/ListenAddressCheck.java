@@ -2,13 +2,12 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +64,7 @@ final class ListenAddressCheck {
   }
 
   private void requireUnused(@Nullable Path socket) throws IOException {
-    if (socket != null && exists(socket) && hasListener(socket)) {
+    if (socket != null && exists(socket) && UnixSockets.isListening(socket)) {
       throw new StorageException.Busy(
           "socket %s is in use by another server; stop it, or choose another path %s"
               .formatted(
@@ -81,16 +80,6 @@ final class ListenAddressCheck {
       return directory.exists(String.valueOf(socket.getFileName()));
     } catch (NoSuchFileException _) {
       return false; // nor is its directory yet
-    }
-  }
-
-  /// A dead server's leftovers have no owner.
-  private static boolean hasListener(Path socket) {
-
-    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-      return true;
-    } catch (IOException refused) {
-      return false;
     }
   }
 }

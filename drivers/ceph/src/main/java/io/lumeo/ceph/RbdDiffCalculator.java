@@ -81,8 +81,7 @@ record RbdDiffCalculator(CephClient client) {
     return new SnapshotDelta(own.written(), VolumeRange.subtract(held, own.written()));
   }
 
-  SnapshotDelta diff(DiffRange range, long sizeBytes)
-      throws StorageSystemException {
+  SnapshotDelta diff(DiffRange range, long sizeBytes) throws StorageSystemException {
     var written = new ArrayList<VolumeRange>();
     var emptied = new ArrayList<VolumeRange>();
     var query =

@@ -132,13 +132,13 @@ final class RbdDiffReader implements AutoCloseable {
           throw RbdDiffCalculator.outOfOrder(range);
         }
         gapFrom = dataEnd;
- gapEnd = offset;
- dataFrom = tag == DATA ? offset : end;
+        gapEnd = offset;
+        dataFrom = tag == DATA ? offset : end;
         dataEnd = end;
       }
       case END -> {
- gapFrom = dataEnd;
- gapEnd = Long.MAX_VALUE;
+        gapFrom = dataEnd;
+        gapEnd = Long.MAX_VALUE;
         dataFrom = Long.MAX_VALUE;
         dataEnd = Long.MAX_VALUE;
       }

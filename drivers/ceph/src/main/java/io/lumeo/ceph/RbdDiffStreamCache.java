@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Caches open `rbd export-diff` streams. A copy requests a delta and then opens it batch by batch;
 /// all batches are read from one export of that delta. Thread-safe.
@@ -59,16 +59,17 @@ final class RbdDiffStreamCache {
     }
   }
 
-  /// The smallest known range that has all of these parts: the last delta, its whole objects, or the
-  /// entire image. A backup reads the surroundings of each change, which are in the same object.
+  /// The smallest known range that has all of these parts: the last delta, its whole objects, or
+  /// the entire image. A backup reads the surroundings of each change, which are in the same
+  /// object.
   RbdDiffCalculator.DiffRange rangeFor(RbdVolume item, List<VolumeRange> parts)
       throws StorageSystemException {
     var cached = incrementalDelta(item);
     if (cached != null && !cached.contains(parts) && !cached.range().wholeObjects()) {
       var wider = cached.range().inWholeObjects();
       var delta = new RbdDiffCalculator(client).diff(wider, item.sizeBytes());
-recordDelta(item, wider, delta);
-cached = new CachedDelta(wider, delta.written());
+      recordDelta(item, wider, delta);
+      cached = new CachedDelta(wider, delta.written());
     }
     return cached != null && cached.contains(parts)
         ? cached.range()
@@ -76,7 +77,8 @@ cached = new CachedDelta(wider, delta.written());
   }
 
   /// The item's last delta, if its older snapshot still has the same name; or null.
-  private synchronized @Nullable CachedDelta incrementalDelta(RbdVolume item) throws StorageSystemException {
+  private synchronized @Nullable CachedDelta incrementalDelta(RbdVolume item)
+      throws StorageSystemException {
     var cached = deltas.get(item.uuid());
     boolean isCurrent =
         cached != null
@@ -88,7 +90,7 @@ cached = new CachedDelta(wider, delta.written());
     return isCurrent ? cached : null;
   }
 
-/// Returns a stream that can read that offset. The caller closes or releases it.
+  /// Returns a stream that can read that offset. The caller closes or releases it.
   RbdDiffReader acquire(RbdVolume item, RbdDiffCalculator.DiffRange range, long offset)
       throws StorageSystemException {
     var left = idleStreams.remove(item.uuid());

@@ -1,6 +1,5 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.content.VolumeRange;
 import static io.lumeo.ceph.CephTestClient.MIB;
 import static io.lumeo.ceph.CephTestClient.SIZE;
 import static io.lumeo.ceph.CephTestClient.snapshotOf;
@@ -16,6 +15,7 @@ import io.lumeo.storage.ReclaimableSnapshotSpace;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.Cancelled;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.VolumeRange;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;

@@ -601,7 +601,8 @@ class CephPlansTest {
     var range = new RbdDiffCalculator.DiffRange("rbd/db@wednesday", "tuesday", 0, false);
 
     for (long omitted : List.of(MIB - 512L, MIB + 4096L)) {
-      try (var export = new RbdDiffReader(new CephClient(host, CephSettings.of("ceph", Map.of())), range)) {
+      try (var export =
+          new RbdDiffReader(new CephClient(host, CephSettings.of("ceph", Map.of())), range)) {
         assertThatThrownBy(() -> export.read(omitted, new byte[512], 0, 512))
             .hasMessageContaining("lacks byte " + omitted);
       }

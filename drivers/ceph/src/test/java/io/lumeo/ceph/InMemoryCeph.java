@@ -757,7 +757,8 @@ final class InMemoryCeph implements CommandRunner {
 
   private static byte[] export(Content content, List<ChangedExtent> changes) {
     var out =
-        ByteBuffer.allocate(64 + changes.stream().mapToInt(it -> 17 + (int) it.lengthBytes()).sum()).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.allocate(64 + changes.stream().mapToInt(it -> 17 + (int) it.lengthBytes()).sum())
+            .order(ByteOrder.LITTLE_ENDIAN);
     out.put(RbdDiffReader.BANNER)
         .put((byte) 't')
         .putInt(1)

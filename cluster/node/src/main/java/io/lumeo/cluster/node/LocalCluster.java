@@ -8,12 +8,11 @@ import io.lumeo.cluster.protocol.PeerIdentity;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.EnrolledPeer;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -273,14 +272,7 @@ public final class LocalCluster {
   /// A new leader assumes that every node is up until its heartbeats time out.
   private boolean isServing(String gateway) {
     var socket = nbdSockets().get(gateway);
-    if (socket == null) {
-      return false;
-    }
-    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-      return true;
-    } catch (IOException _) {
-      return false;
-    }
+    return socket != null && UnixSockets.isListening(socket);
   }
 
   private static Map<String, Object> commonSettings(

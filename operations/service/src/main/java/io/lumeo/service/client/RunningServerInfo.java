@@ -2,6 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
@@ -10,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -142,14 +142,7 @@ public record RunningServerInfo(
 
   private static boolean hasListeningSocket(TrustedDirectory dir, Path directory)
       throws IOException {
-    if (!dir.exists(SOCKET)) {
-      return false;
-    }
-    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(SOCKET)))) {
-      return true;
-    } catch (IOException _) {
-      return false; // left by a server that was killed
-    }
+    return dir.exists(SOCKET) && UnixSockets.isListening(directory.resolve(SOCKET));
   }
 
   /// Checks that this server is alive.

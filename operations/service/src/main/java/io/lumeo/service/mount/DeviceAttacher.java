@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.LinuxSyscalls;
 import io.lumeo.common.RetryWindow;
+import io.lumeo.common.UnixSockets;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
@@ -14,8 +15,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -99,7 +98,7 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
     }
     return source
         .socket()
-        .filter(socket -> !isListening(socket))
+        .filter(socket -> !UnixSockets.isListening(socket))
         .map("no server is listening on %s"::formatted);
   }
 
@@ -332,14 +331,6 @@ record DeviceAttacher(Path root, ExternalToolRunner tools) {
       LinuxSyscalls.close(descriptor);
     }
     return descriptor != -Errno.EBUSY;
-  }
-
-  private static boolean isListening(Path socket) {
-    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-      return true;
-    } catch (IOException _) {
-      return false;
-    }
   }
 
   private static boolean hasValue(Path attribute, String value) {
