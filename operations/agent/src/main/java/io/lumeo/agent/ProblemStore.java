@@ -58,6 +58,11 @@ public final class ProblemStore {
     return new ProblemStore(database);
   }
 
+  /// The open problems in a state file, which no agent may have used yet.
+  public static List<Problem> read(StateDatabase database) {
+    return database.hasComponent(COMPONENT) ? view(database).all() : List.of();
+  }
+
   /// When a stored problem was first reported.
   public static Instant since(Problem problem) {
     return Instant.parse(problem.argument("since"));

@@ -35,7 +35,8 @@ record PolicyCommands(CliSession session) {
           Column.text("VOLUMES", PolicySummary::volumes),
           Column.text("NEXT", line -> line.enabled() ? line.next() : "paused"),
           Column.text("LAST", PolicySummary::last),
-          Column.text("RESULT", PolicySummary::lastResult),
+          Column.text(
+              "RESULT", line -> line.backupsFailing() ? "backups failing" : line.lastResult()),
           Column.text("COPIED UP TO", PolicySummary::copied));
 
   private static final List<Column<UpcomingPolicyRun>> NEXT =

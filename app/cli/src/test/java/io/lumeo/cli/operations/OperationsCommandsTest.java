@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.JobRunHistory;
+import io.lumeo.agent.JobRunRecord;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.agent.monitoring.AgentMonitoring;
@@ -20,6 +21,7 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.SeriesMetric;
 import io.lumeo.forecasts.TimeSeriesStore;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.HostResolver;
 import io.lumeo.state.StateDatabase;
@@ -526,6 +528,36 @@ class OperationsCommandsTest {
         .containsPattern("COPIED UP TO\\n")
         .containsPattern("homes .* 2026-03-01T11:00:00Z\\n");
     assertThat(lumeo.ok("retention explain homes.on.backup --host here")).contains("SNAPSHOT");
+  }
+
+  @Test
+  void aPolicyShowsTheStateOfItsBackups() throws IOException {
+    var file = directory.resolve("lumeo.yaml");
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace(
+                "    minimumFree:\n",
+                "    backups:\n      - {name: offsite, repository: /mnt/disk}\n    minimumFree:\n"));
+    lumeo.ok("config apply");
+    try (var database = StateDatabase.open(state())) {
+      var verification =
+          new RecurringHostJob(RecurringHostJob.Kind.BACKUP_VERIFICATION, "homes.to.offsite");
+      var end =
+          new JobRunRecord.End(HostFixture.NOW, JobRunRecord.Result.DONE, "verified 3 backups");
+      JobRunHistory.open(database).add(verification, "here", HostFixture.NOW, end);
+      assertThat(lumeo.ok("policy list")).doesNotContain("failing");
+      ProblemStore.open(database)
+          .report(
+              "here", ProblemCode.BACKUP_FAILED, "homes.to.offsite", "no disk", HostFixture.NOW);
+    }
+
+    assertThat(lumeo.ok("policy list")).containsPattern("homes .* backups failing");
+    assertThat(lumeo.ok("policy show homes"))
+        .contains(
+            "offsite: keeps 7 daily",
+            "offsite: failing on here since 2026-03-01T12:00:00Z: no disk",
+            "offsite: last backup verification on here at 2026-03-01T12:00:00Z: verified 3 backups");
   }
 
   @Test

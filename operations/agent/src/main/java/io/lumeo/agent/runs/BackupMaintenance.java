@@ -101,7 +101,9 @@ record BackupMaintenance(
         .backupsOf(VolumeSelection.uuids(destination.volumes(context.system().basicInventory())))
         .forEach(backup -> latest.put(backup.volumeUuid(), backup));
     if (latest.isEmpty()) {
-      return "there is no backup to restore yet";
+      throw new StorageSystemException.NotFound(
+          "%s no longer has a backup of the policy's volumes; check that it is the right repository"
+              .formatted(destination.repository().name()));
     }
     var backup = List.copyOf(latest.values()).get((int) (round % latest.size()));
     var host =

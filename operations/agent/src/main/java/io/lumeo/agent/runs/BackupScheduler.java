@@ -56,12 +56,16 @@ public final class BackupScheduler {
   /// The subjects of the problems that a destination can have.
   public static List<String> problemSubjects(BackupSettings settings) {
     return Stream.concat(
-            Stream.of(settings.id()),
-            Stream.of(
-                    RecurringHostJob.Kind.BACKUP_VERIFICATION,
-                    RecurringHostJob.Kind.BACKUP_PRUNE,
-                    RecurringHostJob.Kind.BACKUP_DRILL)
-                .map(kind -> new RecurringHostJob(kind, settings.id()).toString()))
+            Stream.of(settings.id()), maintenanceJobs(settings).stream().map(Object::toString))
+        .toList();
+  }
+
+  static List<RecurringHostJob> maintenanceJobs(BackupSettings settings) {
+    return Stream.of(
+            RecurringHostJob.Kind.BACKUP_VERIFICATION,
+            RecurringHostJob.Kind.BACKUP_PRUNE,
+            RecurringHostJob.Kind.BACKUP_DRILL)
+        .map(kind -> new RecurringHostJob(kind, settings.id()))
         .toList();
   }
 
@@ -96,7 +100,7 @@ public final class BackupScheduler {
               new RecurringHostJob(RecurringHostJob.Kind.BACKUP_VERIFICATION, settings.id());
           if (!destination.volumes(inventory).isEmpty()
               || context.history().firstSeen(verification, context.name()).isPresent()) {
-            times.addAll(maintain(destination));
+            times.addAll(maintain(destination, inventory));
           }
         }
       }
@@ -140,7 +144,8 @@ public final class BackupScheduler {
     }
   }
 
-  private List<Instant> maintain(BackupDestination destination) throws IOException {
+  private List<Instant> maintain(BackupDestination destination, Inventory inventory)
+      throws IOException {
     var settings = destination.settings();
     var maintenance = new BackupMaintenance(destination, hosts);
     var times = new ArrayList<Instant>();
@@ -159,19 +164,19 @@ public final class BackupScheduler {
             settings.verifySchedule(),
             maintenance::verify));
 
-    if (settings.drill().isPresent()) {
-      var drill = settings.drill().get();
+    var drill = settings.drill().orElse(null);
+    var job = new RecurringHostJob(RecurringHostJob.Kind.BACKUP_DRILL, settings.id());
+    if (drill == null) {
+      context.resolve(ProblemCode.BACKUP_FAILED, job.toString());
+      context.resolve(ProblemCode.BACKUP_VERIFICATION_FAILED, job.toString());
+    } else if (destination.volumes(inventory).stream()
+        .anyMatch(volume -> VolumeTags.lastBackupIn(volume.tags(), settings.id()).isPresent())) {
       times.add(
           runIfDue(
-              destination,
-              RecurringHostJob.Kind.BACKUP_DRILL,
-              drill.schedule(),
-              round -> maintenance.drill(drill, round)));
+              destination, job.kind(), drill.schedule(), round -> maintenance.drill(drill, round)));
     } else {
-      var subject =
-          new RecurringHostJob(RecurringHostJob.Kind.BACKUP_DRILL, settings.id()).toString();
-      context.resolve(ProblemCode.BACKUP_FAILED, subject);
-      context.resolve(ProblemCode.BACKUP_VERIFICATION_FAILED, subject);
+      // This starts its schedule. A drill that becomes due waits for the first backup.
+      context.history().handledUpTo(job, context.name(), context.now());
     }
     return times;
   }
@@ -264,6 +269,10 @@ public final class BackupScheduler {
   private Instant retry(String subject, StorageSystemException failure) {
     attempts.failed(subject, failure.getMessage());
     if (!(failure instanceof Cancelled)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "backup task %s on %s failed: %s"
+              .formatted(subject, context.name(), failure.getMessage()));
       context.report(ProblemCode.BACKUP_FAILED, subject, failure.getMessage());
     }
     return context.now().plus(attempts.pause(subject));

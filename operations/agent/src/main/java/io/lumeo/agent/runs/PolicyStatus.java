@@ -6,6 +6,7 @@ import io.lumeo.agent.RecurringHostJob;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.state.StateDatabase;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -18,9 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes the number of volumes selected at the last evaluation; null if there was none
 /// @param lastRun the latest run on any host, or null
 public record PolicyStatus(
-    @Nullable Integer volumes, @Nullable LastRun lastRun, List<SnapshotCopyStatus> copies) {
+    @Nullable Integer volumes,
+    @Nullable LastRun lastRun,
+    List<SnapshotCopyStatus> copies,
+    List<BackupStatus> backups) {
   /// The status of a policy that has no history.
-  public static final PolicyStatus NONE = new PolicyStatus(null, null, List.of());
+  public static final PolicyStatus NONE = new PolicyStatus(null, null, List.of(), List.of());
 
   /// The outcome of the last run.
   ///
@@ -38,7 +42,8 @@ public record PolicyStatus(
   }
 
   public static PolicyStatus of(
-      JobRunHistory runs, Configuration configuration, PolicySettings policy) {
+      StateDatabase state, Configuration configuration, PolicySettings policy) {
+    var runs = JobRunHistory.view(state);
     var task = RecurringHostJob.snapshot(policy.id());
     var hosts = configuration.hosts().stream().map(HostSettings::name).toList();
     return new PolicyStatus(
@@ -51,8 +56,9 @@ public record PolicyStatus(
             .max(Comparator.comparing(JobRunRecord::begunAt))
             .map(LastRun::of)
             .orElse(null),
-        hosts.stream()
-            .flatMap(host -> SnapshotCopyStatus.of(runs, policy, host).stream())
+        hosts.stream().flatMap(host -> SnapshotCopyStatus.of(runs, policy, host).stream()).toList(),
+        policy.backups().stream()
+            .map(settings -> BackupStatus.of(state, hosts, settings))
             .toList());
   }
 

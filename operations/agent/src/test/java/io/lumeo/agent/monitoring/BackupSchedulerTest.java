@@ -187,6 +187,20 @@ class BackupSchedulerTest {
   }
 
   @Test
+  void aDrillWaitsForTheFirstBackupAndFailsIfThatIsGone() throws Exception {
+    configure("0 12 * * *", "drill: {schedule: 0 * * * *}\nverifySchedule: 0 0 1 1 *");
+    pass(3, Duration.ofHours(1));
+    assertThat(place.records("backup.drill")).isEmpty();
+    pass(22, Duration.ofHours(1));
+    assertThat(place.results("backup.drill")).containsOnly(AuditResult.DONE);
+
+    repository.forget(repository.snapshots().snapshots().stream().map(ResticSnapshot::id).toList());
+    pass(1, Duration.ofHours(1));
+
+    assertThat(sample("lumeo_backup_failed").because()).contains("no longer has a backup");
+  }
+
+  @Test
   void removingTheBackupsReleasesTheirHolds() throws Exception {
     configure("0 12 * * *", "");
     pass(1, Duration.ofDays(1));

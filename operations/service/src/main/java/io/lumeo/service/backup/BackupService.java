@@ -22,6 +22,7 @@ import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.StorageSystemException.InvalidArgument;
+import io.lumeo.storage.StorageSystemException.NotFound;
 import io.lumeo.storage.StorageSystemException.Refused;
 import io.lumeo.storage.naming.StorageAddress;
 import io.lumeo.storage.naming.VolumeNameResolver;
@@ -120,7 +121,18 @@ public record BackupService(LocalServiceContext context, RepositoryOptions optio
       if (destination.needsPool()) {
         results.add(destination.createPool());
       }
-      var there = destination.open(context);
+      SnapshotCopyTarget there;
+      try {
+        there = destination.open(context);
+      } catch (NotFound noPool) {
+        throw target != null
+            ? noPool
+            : new NotFound(
+                "the default system has no thin pool to restore into",
+                RemedyAction.RESTORE_BACKUP
+                    .of(repository.name(), backup.shortId())
+                    .withInstruction("to restore into a new pool, run '{command} ./new-pool'"));
+      }
       SnapshotCopyRun.checkReadable(there.host());
       var volumeName = volumeName(there, backup, volume);
       if (context.dryRun()) {

@@ -1,5 +1,6 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.objects.ObjectStore;
 import io.lumeo.copies.objects.ObjectStores;
 import io.lumeo.copies.objects.RateLimiter;
@@ -7,6 +8,7 @@ import io.lumeo.copies.restic.RepositoryPassword;
 import io.lumeo.copies.restic.ResticRepository;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.StorageSystemException.InvalidArgument;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,11 @@ public record RepositoryOptions(
     boolean includeDeleted) {
   /// Opens the store, which the caller closes.
   ObjectStore openStore(LocalServiceContext context) throws StorageSystemException {
+    if (address.matches("[^/:]+@[^/]+")) {
+      throw new InvalidArgument(
+          "'%1$s' names a backup where the repository is expected; check the order of the arguments, or write ./%1$s for a directory"
+              .formatted(HumanFormat.sanitize(address)));
+    }
     var environment = context.environment().environment();
     return includeDeleted
         ? ObjectStores.openIncludingDeleted(address, environment)

@@ -1,14 +1,15 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.runs.BackupStatus;
 import io.lumeo.agent.runs.SnapshotCopyStatus;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.configuration.settings.BackupSettings;
 import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.policies.MinFreeSpaceRule;
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SizeOrPercent;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -32,19 +33,16 @@ final class PolicyFormatter {
   }
 
   /// `7 daily`, `the last 3`, `never fewer than 2`.
-  static List<String> retentionRules(ResolvedPolicy resolved) {
+  static List<String> retentionRules(RetentionPolicy retention) {
     var retentionRules = new ArrayList<String>();
-    resolved
-        .retention()
-        .buckets()
-        .forEach((bucket, count) -> retentionRules.add(count + " " + bucket));
-    if (resolved.retention().last() > 0) {
-      retentionRules.add("the last " + resolved.retention().last());
+    retention.buckets().forEach((bucket, count) -> retentionRules.add(count + " " + bucket));
+    if (retention.last() > 0) {
+      retentionRules.add("the last " + retention.last());
     }
-    if (resolved.retention().within() != null) {
-      retentionRules.add("all younger than " + resolved.retention().within());
+    if (retention.within() != null) {
+      retentionRules.add("all younger than " + retention.within());
     }
-    retentionRules.add("never fewer than " + resolved.retention().minimum());
+    retentionRules.add("never fewer than " + retention.minimum());
     return retentionRules;
   }
 
@@ -71,13 +69,49 @@ final class PolicyFormatter {
             settings.manifest().map(file -> ", manifest " + file).orElse(""));
   }
 
-  /// `offsite: s3://backups/host1, after each snapshot`.
-  static String backups(BackupSettings settings) {
-    return "%s: %s, %s"
-        .formatted(
-            settings.name(),
-            settings.repository(),
-            settings.schedule().orElse("after each snapshot"));
+  /// For each destination its settings, open problems and last maintenance runs, each as `offsite:
+  /// TEXT`.
+  static List<String> backups(PolicySettings policy, List<BackupStatus> statuses) {
+    var lines = new ArrayList<String>();
+    for (var settings : policy.backups()) {
+      var texts = new ArrayList<String>();
+      texts.add(settings.repository() + ", " + settings.schedule().orElse("after each snapshot"));
+      texts.add("keeps " + String.join(", ", retentionRules(settings.retention())));
+      texts.add(
+          "verification %s%s"
+              .formatted(
+                  settings.verifySchedule(),
+                  settings.drill().map(drill -> ", drill " + drill.schedule()).orElse("")));
+      statuses.stream()
+          .filter(status -> status.settings().equals(settings))
+          .forEach(status -> texts.addAll(describe(status)));
+      texts.forEach(text -> lines.add(settings.name() + ": " + text));
+    }
+    return lines;
+  }
+
+  private static List<String> describe(BackupStatus status) {
+    var texts = new ArrayList<String>();
+    for (var problem : status.problems()) {
+      texts.add(
+          "failing on %s since %s: %s"
+              .formatted(
+                  problem.argument("host"),
+                  ProblemStore.since(problem).truncatedTo(ChronoUnit.SECONDS),
+                  problem.detail()));
+    }
+    for (var run : status.lastRuns()) {
+      run.end()
+          .ifPresent(end ->
+              texts.add(
+                  "last %s on %s at %s: %s"
+                      .formatted(
+                          JsonRecordMapper.enumName(run.task().kind()).replaceAll("[-_]", " "),
+                          run.host(),
+                          end.at().truncatedTo(ChronoUnit.SECONDS),
+                          end.detail())));
+    }
+    return texts;
   }
 
   /// `backup vg1/copies: alpha up to 2026-03-01T12:00:00Z`, one for each host that has copies.

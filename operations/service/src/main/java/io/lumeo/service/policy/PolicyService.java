@@ -1,6 +1,5 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.JobRunHistory;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
@@ -44,6 +43,8 @@ public record PolicyService(ServiceContext context) {
   /// @param next when the next run is due
   /// @param last when the last run started on any host; null if it never ran
   /// @param copied the time up to which all snapshots are replicated; null if none is
+  /// @param backupsFailing whether a backup, or its verification, prune or drill, has an open
+  ///   problem
   public record PolicySummary(
       String id,
       String title,
@@ -54,7 +55,8 @@ public record PolicyService(ServiceContext context) {
       Instant next,
       @Nullable Instant last,
       @Nullable String lastResult,
-      @Nullable Instant copied) {}
+      @Nullable Instant copied,
+      boolean backupsFailing) {}
 
   /// All settings of a policy.
   public record PolicyDetails(
@@ -324,7 +326,7 @@ public record PolicyService(ServiceContext context) {
   private static PolicyStatus status(
       Optional<StateDatabase> state, Configuration configuration, PolicySettings policy) {
     return state
-        .map(database -> PolicyStatus.of(JobRunHistory.view(database), configuration, policy))
+        .map(database -> PolicyStatus.of(database, configuration, policy))
         .orElse(PolicyStatus.NONE);
   }
 
@@ -341,13 +343,13 @@ public record PolicyService(ServiceContext context) {
         format(settings.volumes()),
         format(settings.except()),
         settings.together(),
-        PolicyFormatter.retentionRules(resolved),
+        PolicyFormatter.retentionRules(resolved.retention()),
         JsonRecordMapper.enumName(settings.snapshot().kind()),
         settings.minimumFree().map(PolicyFormatter::minimumFree).orElse(null),
         PolicyFormatter.hooks(settings),
         settings.verification().map(PolicyFormatter::verification).orElse(null),
         PolicyFormatter.copies(settings, status.copies()),
-        settings.backups().stream().map(PolicyFormatter::backups).toList(),
+        PolicyFormatter.backups(settings, status.backups()),
         nextRun(resolved));
   }
 
@@ -365,7 +367,8 @@ public record PolicyService(ServiceContext context) {
         last == null
             ? null
             : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
-        status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
+        status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null),
+        status.backups().stream().anyMatch(backups -> !backups.problems().isEmpty()));
   }
 
   private Instant nextRun(ResolvedPolicy resolved) {

@@ -51,6 +51,14 @@ class BackupServiceTest extends ServiceFixture {
   }
 
   @Test
+  void aBackupNameIsNotTakenForARepository() {
+    var swapped = new RepositoryOptions("db@monday", null, "echo secret", null, false);
+
+    assertThatThrownBy(() -> new BackupService(context, swapped).restore("./backups", null, null))
+        .hasMessageContaining("order of the arguments");
+  }
+
+  @Test
   void forgettingNeedsConfirmation() throws Exception {
     backups.create(at("db"), null);
     declines = true;

@@ -47,6 +47,11 @@ record DirectoryObjectStore(Path root, RateLimiter limiter) implements ObjectSto
   }
 
   @Override
+  public int parallelUploads() {
+    return limiter.parallelUploads();
+  }
+
+  @Override
   public void put(String key, byte[] content) throws StorageSystemException {
     try {
       var file = root.resolve(key);

@@ -23,6 +23,11 @@ public interface ObjectStore extends AutoCloseable {
   /// @throws StorageSystemException if the store is unreachable or rejects the request
   void put(String key, byte[] content) throws StorageSystemException;
 
+  /// How many large objects to store at once; at least 1.
+  default int parallelUploads() {
+    return RateLimiter.unlimited().parallelUploads();
+  }
+
   /// The content of an object; empty if there is none.
   ///
   /// @throws StorageSystemException.Damaged if it is larger than `maxBytes`
@@ -60,7 +65,6 @@ public interface ObjectStore extends AutoCloseable {
   ///
   /// @throws StorageSystemException.Unsupported if the store has no Object Lock
   default Retainer retainer(ObjectLockRequest retention) throws StorageSystemException {
-
     throw new Unsupported(
         "%s does not support Object Lock; use an S3 bucket that was created with it"
             .formatted(name()));

@@ -15,6 +15,8 @@ public final class RateLimiter {
   /// The lowest limit. Slower uploads would run into request timeouts.
   public static final long MIN_BYTES_PER_SECOND = 256 << 10;
 
+  private static final int MAX_PARALLEL_UPLOADS = 4;
+  private static final long BYTES_PER_SECOND_OF_AN_UPLOAD = 4 << 20;
   private static final int STEP_BYTES = 64 << 10;
 
   /// The time that a late reader may make up for.
@@ -47,6 +49,12 @@ public final class RateLimiter {
               .formatted(HumanFormat.bytes(MIN_BYTES_PER_SECOND)));
     }
     return new RateLimiter(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  /// How many uploads may share this rate. If more did, none would complete for a long time, and an
+  /// interruption would lose them all.
+  int parallelUploads() {
+    return Math.clamp(bytesPerSecond / BYTES_PER_SECOND_OF_AN_UPLOAD, 1, MAX_PARALLEL_UPLOADS);
   }
 
   /// Returns a stream whose bulk reads wait for their turn.

@@ -85,6 +85,7 @@ final class S3ObjectStore implements ObjectStore {
   private final SdkHttpClient http;
   private final S3Client client;
   private final Duration timeout;
+  private final int parallelUploads;
 
   /// A version of an object.
   record ObjectVersion(ObjectSummary object, String id) {}
@@ -99,6 +100,7 @@ final class S3ObjectStore implements ObjectStore {
       throws InvalidArgument {
     this.location = location;
     this.timeout = timeout;
+    parallelUploads = uploads.parallelUploads();
     var retries =
         StandardRetryStrategy.builder()
             .useClientDefaults(false)
@@ -144,6 +146,11 @@ final class S3ObjectStore implements ObjectStore {
   @Override
   public String name() {
     return location.toString();
+  }
+
+  @Override
+  public int parallelUploads() {
+    return parallelUploads;
   }
 
   @Override

@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 /// the packs that have arrived. Not thread-safe.
 final class PackWriter implements AutoCloseable {
   private static final int PACK_BYTES = 16 << 20;
-  private static final int PARALLEL_UPLOADS = 4;
 
   /// Limits a pack's header, and keeps an index file below restic's 8 MiB.
   private static final int MAX_BLOBS = 16_384;
@@ -37,7 +36,7 @@ final class PackWriter implements AutoCloseable {
   PackWriter(ResticRepository repository, ProgressMonitor progress, Consumer<Pack> onUploaded) {
     this.repository = repository;
     this.onUploaded = onUploaded;
-    uploads = new TaskPipeline(PARALLEL_UPLOADS, progress);
+    uploads = new TaskPipeline(repository.store().parallelUploads(), progress);
   }
 
   /// @param uncompressedBytes 0 if the blob is not compressed

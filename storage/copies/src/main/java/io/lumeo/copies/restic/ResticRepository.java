@@ -138,7 +138,8 @@ public final class ResticRepository {
               "%s has no backup repository".formatted(store.name()),
               RemedyAction.CREATE_REPOSITORY
                   .of()
-                  .withInstruction("check the address, or create one with '{command}'"))
+                  .withInstruction(
+                      "check the address and that its disk is mounted, or create one with '{command}'"))
           : missingConfig(store);
     }
     var repository = new ResticRepository(store, unlock(store, password), clock);

@@ -104,6 +104,6 @@ public final class TaskPipeline implements AutoCloseable {
 
   private static Cancelled cancelled() {
     return new Cancelled(
-        "the operation was cancelled; data that was already transferred is not sent again");
+        "the operation was cancelled; repeat it to resume from the last completed object");
   }
 }

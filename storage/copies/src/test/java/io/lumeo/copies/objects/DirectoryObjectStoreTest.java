@@ -91,6 +91,14 @@ class DirectoryObjectStoreTest {
     assertThat(Duration.ofNanos(nanos.get())).isEqualTo(Duration.ofSeconds(3));
   }
 
+  @Test
+  void aLowLimitIsNotSpreadOverSeveralUploads() throws InvalidArgument {
+    assertThat(new DirectoryObjectStore(directory, RateLimiter.of(2 << 20)).parallelUploads())
+        .isOne();
+    assertThat(new DirectoryObjectStore(directory, RateLimiter.of(50 << 20)).parallelUploads())
+        .isEqualTo(4);
+  }
+
   private static ObjectStore open(String address) throws InvalidArgument {
     return ObjectStores.open(address, _ -> Optional.empty(), RateLimiter.unlimited());
   }
