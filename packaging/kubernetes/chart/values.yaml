@@ -25,7 +25,8 @@ sidecars:
   resizer: v1.14.0
   snapshotter: v8.3.0
 
-# Snapshots need the CRDs and the snapshot controller of external-snapshotter.
+# Snapshots need the CRDs and the snapshot controller of external-snapshotter. Install the CRDs first, so that the chart
+# creates a VolumeSnapshotClass.
 snapshots: true
 groupSnapshots: false
 

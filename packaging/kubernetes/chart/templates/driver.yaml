@@ -20,6 +20,17 @@ parameters:
   {{- range $name, $value := .Values.storageClass.parameters }}
   {{ $name }}: {{ $value | quote }}
   {{- end }}
+{{- if and .Values.snapshots (.Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1") }}
+---
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshotClass
+metadata:
+  name: {{ .Values.storageClass.name }}
+  # Each driver has its own default.
+  annotations: {snapshot.storage.kubernetes.io/is-default-class: "true"}
+driver: {{ .Values.driverName }}
+deletionPolicy: {{ .Values.storageClass.reclaimPolicy }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: apps/v1
