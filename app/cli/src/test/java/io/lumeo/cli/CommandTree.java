@@ -65,7 +65,7 @@ final class CommandTree {
     commands.retainAll(having("--catalog"));
     commands.removeIf(command ->
         command.matches(
-            "(lvm|plan|host) .*|forecast|\\w+ copy|snapshot (compare|hold|release|restore|verify)"));
+            "(backup|lvm|plan|host) .*|forecast|\\w+ copy|snapshot (compare|diff|hold|release|restore|verify)"));
     return commands;
   }
 

@@ -618,7 +618,7 @@ class CommandsTest {
           volume list --catalog names | 2 | --meta and --data must be specified together
           volum list                    | 2 | unknown command 'volum' (did you mean 'volume'?)
           vol list                      | 2 | unknown command 'vol' (did you mean 'volume'?)
-          backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
+          send                      | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
           rm nothing --yes          | 3 | volume nothing does not exist
           pool lst                      | 2 | unknown command 'lst' (did you mean 'list'?)
           restore v                     | 2 | 'lumeo trash restore' undoes a deletion
@@ -809,8 +809,8 @@ class CommandsTest {
     ok("volume", "create", "v", "1G", "--quota", "5M");
     assertThat(ok("volume", "list").out()).doesNotContain("QUOTA", "UUID");
     assertThat(ok("volume", "list", "--output", "wide").out())
-        .containsPattern("NAME .* QUOTA +EXTERNAL ORIGIN +UUID")
-        .containsPattern("v .* 5 MiB +- +[0-9a-f-]{36}");
+        .containsPattern("NAME .* QUOTA +BACKED UP +EXTERNAL ORIGIN +UUID")
+        .containsPattern("v .* 5 MiB +- +- +[0-9a-f-]{36}");
   }
 
   @Test

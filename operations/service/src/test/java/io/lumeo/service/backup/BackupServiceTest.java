@@ -40,6 +40,19 @@ class BackupServiceTest extends ServiceFixture {
   }
 
   @Test
+  void aDryRunRestoresNothing() throws Exception {
+    backups.create(at("db"), null);
+    var before = names("b").inventory().volumes();
+    isDryRun = true;
+
+    assertThat(backups.restore("db@latest", "b", null).results())
+        .map(OperationResult::status)
+        .containsExactly(OperationResult.Status.DRY_RUN);
+
+    assertThat(names("b").inventory().volumes()).isEqualTo(before);
+  }
+
+  @Test
   void aRestoreCreatesTheVolumeOnlyUnderAFreeName() throws Exception {
     backups.create(at("db"), null);
     assertThat(VolumeTags.lastBackupIn(names("a").volume("db").tags())).isPresent();
