@@ -1,19 +1,19 @@
 package io.lumeo.cluster.datanode;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Ack;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ExtentGeometry;
 import io.lumeo.cluster.protocol.ReplicaState;
-import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +28,15 @@ final class ReplicaMover {
   private final ReplicaTable table;
   private final DiskSelector placement;
   private final ThickSpaceReserver reservations;
+
+  /// Supplies the content of a block that is damaged in the replica being copied.
+  interface BlockSupplier {
+    /// Supplies nothing, so a damaged block fails the copy.
+    BlockSupplier NONE = _ -> completedFuture(Optional.empty());
+
+    /// Empty if no intact copy of the block is available.
+    CompletableFuture<Optional<byte[]>> get(int block);
+  }
 
   ReplicaMover(
       EventLoop loop,
@@ -79,7 +88,8 @@ final class ReplicaMover {
 
   /// Moves a replica from a full disk to one with space for it plus `bytes`. Returns whether it
   /// moved.
-  CompletableFuture<Boolean> moveToFreeDisk(LocalReplica replica, long bytes) {
+  CompletableFuture<Boolean> moveToFreeDisk(
+      LocalReplica replica, long bytes, BlockSupplier repair) {
     var from = replica.disk();
     var moved =
         replica
@@ -88,7 +98,7 @@ final class ReplicaMover {
               long needed = bytes(mapped) + bytes + geometry.blockBytes();
               return placement
                   .other(from, replica.header(), needed)
-                  .map(to -> move(replica, to))
+                  .map(to -> move(replica, to, repair))
                   .orElseGet(FutureCombinators::done);
             });
     return FutureCombinators.recover(moved, failure -> logMoveFailure(replica, failure))
@@ -97,12 +107,12 @@ final class ReplicaMover {
 
   /// Moves a replica, which keeps its session. A crash leaves the old copy, the new one or both,
   /// and the next start keeps the right one.
-  CompletableFuture<Ack> move(LocalReplica replica, AsyncDisk to) {
+  CompletableFuture<Ack> move(LocalReplica replica, AsyncDisk to, BlockSupplier repair) {
     var from = replica.disk();
     var parent = table.find(replica.header().lineage().parent());
     return replica
         .flush()
-        .thenCompose(_ -> copy(replica, replica.pid, to, parent, replica.header()))
+        .thenCompose(_ -> copy(replica, repair, replica.pid, to, parent, replica.header()))
         .thenCompose(copy -> {
           table.put(replica, to, copy.header());
           return FutureCombinators.recover(
@@ -143,7 +153,7 @@ final class ReplicaMover {
                 .forCopy(parent.disk(), header, bytes(mapped))
                 .map(to ->
                     FutureCombinators.recover(
-                        copy(parent, replica.pid, to, null, header),
+                        copy(parent, BlockSupplier.NONE, replica.pid, to, null, header),
                         failure ->
                             logMoveFailure(replica, failure)
                                 .thenCompose(_ -> share(replica, header, parent))))
@@ -175,6 +185,7 @@ final class ReplicaMover {
   /// @param base whose blocks the copy shares where they are the same, if it is on that disk
   private CompletableFuture<NewReplica> copy(
       LocalReplica source,
+      BlockSupplier repair,
       long pid,
       AsyncDisk to,
       @Nullable LocalReplica base,
@@ -193,7 +204,7 @@ final class ReplicaMover {
               new ReplicaHeader.Lineage(
                   lineage.family(), lineage.parent(), header.lineage().moves() + 1));
       var copied =
-          copyBlocks(source, pid, to, header.thin())
+          copyBlocks(source, repair, pid, to, header.thin())
               .thenCompose(_ -> to.flush())
               .thenCompose(_ -> to.applyDurably(store -> store.setHeader(pid, finished.encode())));
       return FutureCombinators.recover(
@@ -206,7 +217,7 @@ final class ReplicaMover {
   }
 
   private CompletableFuture<Ack> copyBlocks(
-      LocalReplica source, long pid, AsyncDisk to, boolean thin) {
+      LocalReplica source, BlockSupplier repair, long pid, AsyncDisk to, boolean thin) {
     return source
         .mappedBlocks()
         .thenCompose(wanted ->
@@ -218,37 +229,43 @@ final class ReplicaMover {
                       either.stream().iterator(),
                       block ->
                           wanted.get(block)
-                              ? copyBlock(source, pid, to, thin, block, inherited.get(block))
+                              ? readBlock(source, repair, block)
+                                  .thenCompose(bytes ->
+                                      writeBlock(to, pid, thin, block, bytes, inherited.get(block)))
                               : to.apply(store ->
                                   store.zero(pid, offset(block), geometry.blockBytes(), true)));
                 }));
   }
 
-  private CompletableFuture<Ack> copyBlock(
-      LocalReplica source, long pid, AsyncDisk to, boolean thin, int block, boolean inherited) {
-    return source
-        .read(store ->
-            requireReadable(ExtentBlockReader.read(store, geometry, source.pid, block), source.pid))
-        .thenCompose(bytes ->
-            reservations.changeBlock(
-                to,
-                thin,
-                pid,
-                offset(block),
-                store -> {
-                  if (!inherited
-                      || !Arrays.equals(
-                          bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
-                    store.write(pid, offset(block), MemorySegment.ofArray(bytes));
-                  }
-                }));
+  private CompletableFuture<byte[]> readBlock(
+      LocalReplica source, BlockSupplier repair, int block) {
+    var read =
+        source
+            .read(store ->
+                Optional.ofNullable(ExtentBlockReader.read(store, geometry, source.pid, block)))
+            .thenCompose(local -> local.isPresent() ? completedFuture(local) : repair.get(block));
+    return FutureCombinators.then(
+        read,
+        bytes ->
+            completedFuture(
+                bytes.orElseThrow(() ->
+                    new ClusterException(
+                        Code.DAMAGED, "extent " + source.pid + " has a damaged block"))));
   }
 
-  private static byte[] requireReadable(byte @Nullable [] bytes, long pid) throws IOException {
-    if (bytes == null) {
-      throw new StorageException.Damaged("extent " + pid + " has a damaged block");
-    }
-    return bytes;
+  private CompletableFuture<Ack> writeBlock(
+      AsyncDisk to, long pid, boolean thin, int block, byte[] bytes, boolean inherited) {
+    return reservations.changeBlock(
+        to,
+        thin,
+        pid,
+        offset(block),
+        store -> {
+          if (!inherited
+              || !Arrays.equals(bytes, ExtentBlockReader.read(store, geometry, pid, block))) {
+            store.write(pid, offset(block), MemorySegment.ofArray(bytes));
+          }
+        });
   }
 
   /// A disk that keeps a copy which the table does not know cannot be trusted with that pid again.

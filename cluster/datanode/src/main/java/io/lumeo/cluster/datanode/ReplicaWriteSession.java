@@ -244,7 +244,9 @@ final class ReplicaWriteSession {
     movedFor = change.sequence();
     var moved =
         first
-            ? context.mover().moveToFreeDisk(replica, lengthBytes(change))
+            ? context
+                .mover()
+                .moveToFreeDisk(replica, lengthBytes(change), ReplicaMover.BlockSupplier.NONE)
             : completedFuture(false);
     return moved.thenApply(hasSpace -> {
       if (!hasSpace && refusal == null) {

@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.RpcTransport;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -264,6 +265,22 @@ final class ResyncRound {
                 : fetch(block, localHash, choice, first));
   }
 
+  /// Fetches a damaged block for a move to another disk. Otherwise a replica on a full disk could
+  /// neither be repaired, for lack of space, nor be moved, because it is damaged.
+  private CompletableFuture<Optional<byte[]>> fetchDamaged(int block) {
+    unverified.set(block);
+    var request = new FetchBlock(replica.pid, command.generation(), block, null);
+    var reply = completedFuture(Optional.<DataReply>empty());
+    for (var source : List.copyOf(sources)) {
+      if (!source.equals(context.settings().address())) {
+        reply =
+            reply.thenCompose(
+                data -> data.isPresent() ? completedFuture(data) : fetchFrom(source, request));
+      }
+    }
+    return reply.thenApply(data -> data.map(it -> it.bytes().toArray(ValueLayout.JAVA_BYTE)));
+  }
+
   /// Empty if the next source is to be tried.
   private CompletableFuture<Optional<DataReply>> fetchFrom(String source, FetchBlock fetch) {
     return FutureCombinators.recover(
@@ -345,7 +362,7 @@ final class ResyncRound {
             Code.NO_SPACE,
             full ->
                 FutureCombinators.then(
-                    context.mover().moveToFreeDisk(replica, remainingBytes),
+                    context.mover().moveToFreeDisk(replica, remainingBytes, this::fetchDamaged),
                     moved -> moved ? apply(block, action) : failedFuture(full))));
   }
 

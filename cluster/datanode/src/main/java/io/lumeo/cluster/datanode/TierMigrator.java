@@ -88,7 +88,9 @@ final class TierMigrator {
     moving = true;
     var moved =
         replica.queue.submit(() ->
-            target(replica).map(to -> mover.move(replica, to)).orElseGet(FutureCombinators::done));
+            target(replica)
+                .map(to -> mover.move(replica, to, ReplicaMover.BlockSupplier.NONE))
+                .orElseGet(FutureCombinators::done));
     loop.onComplete(
         moved,
         _ -> {

@@ -10,10 +10,12 @@ import static io.lumeo.cluster.datanode.DatanodeFixture.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.DiffExtents;
 import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareEntry;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareReplicas;
+import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ResyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.SessionMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.SetProvisioning;
@@ -28,6 +30,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Several disks, two tiers, and disks that fill up or fail.
 class DatanodeDiskTest {
@@ -115,6 +119,52 @@ class DatanodeDiskTest {
     assertThat(rig.node("a", foreign).status().disks().getFirst().failure())
         .contains("unknown format");
     assertThat(foreign.store().headers()).containsOnlyKeys(1L);
+  }
+
+  @ParameterizedTest
+  @EnumSource(ResyncMode.class)
+  void aDamagedReplicaOnAFullDiskIsRepairedOnAnother(ResyncMode mode) throws IOException {
+    var node = damagedChildOnFullDisk(rig);
+
+    node.finish(sync(2, 3, 1, mode, "b"));
+    if (mode == ResyncMode.PRECOPY) {
+      node.finish(sync(2, 3, 2, ResyncMode.FINAL, "b"));
+    }
+
+    node.crash();
+    assertThat(node.store(1).headers()).containsOnlyKeys(2L);
+    assertThat(node.report(2).state()).isEqualTo(ReplicaState.COMPLETE);
+    assertThat(node.blocks(2)).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void aReplicaStaysOnItsFullDiskIfNoSourceCanReadOneOfItsDamagedBlocks() throws IOException {
+    var node = damagedChildOnFullDisk(rig);
+    var source = rig.node("c");
+    source.write(first(2, 2), 1, 2, 3);
+    assertThat(source.store().flip(2, 2)).isTrue();
+
+    assertThat(node.refusal(sync(2, 3, 1, ResyncMode.RECONCILE, node.name, "c")))
+        .isEqualTo(Code.NO_SPACE);
+
+    assertThat(node.store(1).headers()).isEmpty();
+    assertThat(node.refusal(new Read(2, 2, DatanodeRequest.CLOSED, 2 * BLOCK, BLOCK)))
+        .isEqualTo(Code.DAMAGED);
+    node.finish(sync(2, 3, 2, ResyncMode.RECONCILE, node.name, "c", "b"));
+    assertThat(node.blocks(2)).containsExactly(1, 2, 3);
+  }
+
+  /// Extent 2 shares two damaged blocks with its parent, so repairing them needs new space. The
+  /// datanode `b` has an intact replica.
+  private static DatanodeFixture.Node damagedChildOnFullDisk(DatanodeFixture rig) {
+    rig.node("b").write(first(2, 2), 1, 2, 3);
+    var node = twoDisks(rig);
+    node.write(first(1, 1), 1, 2, 3);
+    node.write(child(2, 2, 1));
+    assertThat(node.store(0).flip(2, 0)).isTrue();
+    assertThat(node.store(0).flip(2, 2)).isTrue();
+    node.store(0).fill();
+    return node;
   }
 
   @Test
