@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A file system or other signature found on a volume. An encrypted volume's content is known while
@@ -8,18 +9,53 @@ import org.jspecify.annotations.Nullable;
 /// @param type the `blkid` type: `ext4`, `xfs`, `swap`, `LVM2_member`; [#ENCRYPTED] for an
 ///   encrypted volume that is locked or still empty
 /// @param uuid the file system's UUID, not the volume's; null if it has none
-/// @param mountPoint its mount point in the host's namespace, or null
-/// @param usage as reported by the file system; null unless it is mounted
+/// @param mountPoint the first of `mountPoints`, or null
+/// @param usage as reported by the file system; null unless it is mounted and responds
 /// @param unlockedDevice the dm-crypt device of an unlocked volume; otherwise null
+/// @param mountPoints all its mount points in the host's namespace, the shortest reachable one
+///   first
+/// @param problem the reason for the state `WAITING` or `FAILED`; otherwise null
 public record FileSystemInfo(
     String type,
     @Nullable String uuid,
     @Nullable String mountPoint,
     @Nullable SpaceUsage usage,
-    @Nullable String unlockedDevice) {
+    @Nullable String unlockedDevice,
+    List<String> mountPoints,
+    MountState state,
+    @Nullable String problem) {
 
   /// The `blkid` type of a LUKS volume.
   public static final String ENCRYPTED = "crypto_LUKS";
+
+  /// Whether a file system is mounted and works.
+  public enum MountState {
+    UNMOUNTED,
+    READ_WRITE,
+    READ_ONLY,
+    /// I/O waits for the volume's server, and continues when that is back.
+    WAITING,
+    /// I/O fails until it is mounted again.
+    FAILED
+  }
+
+  /// A file system that is unmounted, or mounted writable in one place.
+  public FileSystemInfo(
+      String type,
+      @Nullable String uuid,
+      @Nullable String mountPoint,
+      @Nullable SpaceUsage usage,
+      @Nullable String unlockedDevice) {
+    this(
+        type,
+        uuid,
+        mountPoint,
+        usage,
+        unlockedDevice,
+        mountPoint == null ? List.of() : List.of(mountPoint),
+        mountPoint == null ? MountState.UNMOUNTED : MountState.READ_WRITE,
+        null);
+  }
 
   /// A file system directly on the volume.
   public FileSystemInfo(
