@@ -17,7 +17,7 @@ export function bytes(size: number | null | undefined): string {
   return `${size < 0 ? '−' : ''}${Number(value.toFixed(digits))} ${UNITS[unit]}`;
 }
 
-const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*([kmgtpe]?)(?:i?b)?\s*$/i;
+const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*(?:([kmgtpe])i?)?b?\s*$/i;
 
 /** Parses a size such as `10G`, `1.5 TiB` or `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
 export function parseBytes(text: string): number | null {

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A size argument: `10G`, `10GiB`, `1.5T`, `65536`, or `4096s` for 512-byte sectors. Units are
-/// powers of 1024, and the `iB` is optional.
+/// A size argument: `10G`, `10GB`, `10Gi`, `10GiB`, `1.5T`, `65536`, or `4096s` for 512-byte
+/// sectors. All units are powers of 1024.
 public record ByteSize(long bytes) {
   private static final Pattern TEXT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
   private static final int SMALLEST_BLOCK = 64 << 10;

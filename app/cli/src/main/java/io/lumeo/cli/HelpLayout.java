@@ -2,10 +2,12 @@ package io.lumeo.cli;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
@@ -31,7 +33,21 @@ public final class HelpLayout {
               "Administration",
               "serve login config agent helper lvm grow trim tune plan state completion help"));
 
+  private static final Set<String> COMMON_OPTIONS =
+      Set.of("--dir", "--config", "--state", "--output", "--dry-run", "--yes", "--debug", "--help");
+
+  /// The common options whose names have another meaning in some commands.
+  private static final Set<Class<?>> COMMON_MIXINS =
+      Set.of(CliHostOptions.class, CliChangeOptions.class, PoolFileOptions.class);
+
   private HelpLayout() {}
+
+  /// Whether many commands share an option. Such options are listed after a command's own.
+  public static boolean isCommon(OptionSpec option) {
+    return COMMON_OPTIONS.contains(option.longestName())
+        || (option.userObject() instanceof Field field
+            && COMMON_MIXINS.contains(field.getDeclaringClass()));
+  }
 
   /// Returns up to two example command lines for a command or a group of commands.
   public static List<String> examples(CommandSpec command) {
@@ -73,7 +89,24 @@ public final class HelpLayout {
         .sectionKeys(sections)
         .sectionMap()
         .put(EXAMPLES_SECTION, HelpLayout::formatExamples);
+    spec.usageMessage()
+        .sectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, HelpLayout::formatOptions);
     command.getSubcommands().values().forEach(HelpLayout::addHelp);
+  }
+
+  private static String formatOptions(Help help) {
+    var options =
+        help.commandSpec().options().stream()
+            .filter(option -> option.group() == null && !option.hidden())
+            .toList();
+    var own =
+        help.optionListExcludingGroups(
+                options.stream().filter(option -> !isCommon(option)).toList())
+            + help.optionListGroupSections();
+    var common =
+        help.optionListExcludingGroups(options.stream().filter(HelpLayout::isCommon).toList());
+    return own.isEmpty() ? common : "%s%nCommon options:%n%s".formatted(own, common);
   }
 
   private static String formatTopics(Help help) {

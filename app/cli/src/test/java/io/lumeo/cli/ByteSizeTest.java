@@ -42,8 +42,7 @@ class ByteSizeTest {
           0x10  | is not a size
           10X   | has the unknown unit 'X'
           10GiX | has the unknown unit 'GiX'
-          10GB  | has a decimal unit; write GiB
-          10kB  | has a decimal unit; write KiB
+          10XB  | has the unknown unit
           8E    | is too large
           9999999999999999999999 | is too large
           1.5   | is not a whole number of bytes

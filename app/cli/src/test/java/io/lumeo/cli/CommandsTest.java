@@ -582,7 +582,7 @@ class CommandsTest {
       textBlock =
           """
           volume create v 10X           | 2 | lumeo: SIZE: '10X' has the unknown unit 'X'
-          volume create v 10GB          | 2 | decimal unit
+          volume create v 10XB          | 2 | unknown unit
           volume create v 0             | 2 | 0 bytes
           volume create v 65537         | 2 | 65537 bytes
           volume create v 20            | 2 | '20' has no unit and would be read as bytes; write 20M or 20G

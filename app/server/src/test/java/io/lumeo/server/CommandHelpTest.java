@@ -28,6 +28,18 @@ class CommandHelpTest {
   }
 
   @Test
+  void ownOptionsAreListedFirst() {
+    var create =
+        commandLine("volume", "create")
+            .parseArgs("volume", "create", "--help")
+            .asCommandLineList()
+            .getLast();
+
+    assertThat(create.getUsageMessage())
+        .containsSubsequence("Options:", "--tag", "Common options:", "--dir", "--host", "--help");
+  }
+
+  @Test
   void summariesAreImperativeAndFitOnOneLine() {
     assertThat(
             withSubcommands(root)

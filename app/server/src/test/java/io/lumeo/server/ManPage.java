@@ -4,6 +4,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.HelpLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -196,6 +197,7 @@ final class ManPage {
     spec.positionalParameters().forEach(parameter -> item(parameter.paramLabel(), parameter));
     spec.options().stream()
         .filter(ManPage::isItsOwn)
+        .sorted(Comparator.comparing(HelpLayout::isCommon))
         .forEach(option -> item(names(option), option));
     Arrays.stream(spec.usageMessage().footer()).forEach(this::paragraph);
     paragraph("Examples:");
@@ -216,7 +218,11 @@ final class ManPage {
   }
 
   private void options(CommandSpec spec) {
-    var own = spec.options().stream().filter(option -> !option.hidden()).toList();
+    var own =
+        spec.options().stream()
+            .filter(option -> !option.hidden())
+            .sorted(Comparator.comparing(HelpLayout::isCommon))
+            .toList();
     if (!own.isEmpty()) {
       head("OPTIONS");
       own.forEach(option -> item(names(option), option));

@@ -262,7 +262,7 @@ class ConfigurationReaderTest {
                 growth:
                   - name: g
                     threshold: 80
-                    step: 10GB
+                    step: 10XB
                 alerts:
                   channels: [nobody]
                 reports: weekly
@@ -296,7 +296,7 @@ class ConfigurationReaderTest {
             "22:7: duplicate key 'weekly': already defined on line 19",
             "24:5: growth[g]: needs one of 'pool', 'volume', 'store'",
             "25:16: growth[g].threshold: 80 has no unit; expected a percentage such as 80%",
-            "26:11: growth[g].step: '10GB' has a decimal unit; write GiB for powers of 1024",
+            "26:11: growth[g].step: '10XB' has the unknown unit 'XB'; use B, KiB, MiB, GiB, TiB, PiB or EiB",
             "28:14: alerts.channels[0]: unknown channel 'nobody'",
             "29:10: reports: expected a list ('- …' lines or [ … ]) but found the text 'weekly'");
   }

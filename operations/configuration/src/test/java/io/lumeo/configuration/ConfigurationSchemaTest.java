@@ -70,7 +70,7 @@ class ConfigurationSchemaTest {
         "hosts: [{name: a, kind: lvm, deadline: 5x}]",
         "hosts: [{name: a, kind: pool, directory: relative}]",
         "state: 5",
-        "audit: {rotateAt: 64MB}",
+        "audit: {rotateAt: 64XB}",
         "policies: [{id: a, volumes: [], schedule: '@daily'}]",
         "policies: [{id: a, volumes: [{name: a}]}]",
         "policies: [{id: a, volumes: [{name: a}], schedule: '@daily', retention: {daily: x}}]",

@@ -17,20 +17,16 @@ public final class UnitFormat {
 
   private UnitFormat() {}
 
-  /// Converts a number with a unit (`B`, `K` or `KiB`, and so on up to `EiB`) to bytes.
+  /// Converts a number with a unit (`B`, `K`, `KB`, `Ki` or `KiB`, and so on up to `EiB`) to bytes.
   ///
-  /// Decimal units (`GB`) are rejected as ambiguous: many users mean binary ones, and a disk that
-  /// is 7 % too small is noticed late.
+  /// All units are powers of 1024, as in LVM and Docker, so a volume is never smaller than
+  /// intended.
   ///
   /// @return empty if the unit is unknown
-  /// @throws IllegalArgumentException if the unit is decimal or the result is fractional or too
-  ///   large; the message is meant to follow the size's text
+  /// @throws IllegalArgumentException if the result is fractional or too large; the message is
+  ///   meant to follow the size's text
   public static OptionalLong toBytes(BigDecimal number, String unit) {
-    if (unit.matches("[KMGTPE]B")) {
-      throw new IllegalArgumentException(
-          "has a decimal unit; write %siB for powers of 1024".formatted(unit.charAt(0)));
-    }
-    if (!unit.matches("B|[KMGTPE](iB)?")) {
+    if (!unit.matches("B|[KMGTPE]i?B?")) {
       return OptionalLong.empty();
     }
     int power = PREFIXES.indexOf(unit.charAt(0)) + 1;

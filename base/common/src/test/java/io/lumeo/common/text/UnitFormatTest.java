@@ -12,7 +12,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class UnitFormatTest {
 
   @ParameterizedTest
-  @CsvSource({"512, B, 512", "1.5, K, 1536", "2, GiB, 2147483648", "7, E, 8070450532247928832"})
+  @CsvSource({
+    "512, B, 512",
+    "1.5, K, 1536",
+    "1, GB, 1073741824",
+    "1, Gi, 1073741824",
+    "2, GiB, 2147483648",
+    "7, E, 8070450532247928832"
+  })
   void unitsAreBinary(BigDecimal number, String unit, long bytes) {
     assertThat(UnitFormat.toBytes(number, unit)).hasValue(bytes);
   }
@@ -23,7 +30,7 @@ class UnitFormatTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10, GB, write GiB", "0.3, K, not a whole number", "8, EiB, too large"})
+  @CsvSource({"0.3, K, not a whole number", "8, EiB, too large"})
   void rejectsAmbiguousSizes(BigDecimal number, String unit, String why) {
     assertThatThrownBy(() -> UnitFormat.toBytes(number, unit)).hasMessageContaining(why);
   }

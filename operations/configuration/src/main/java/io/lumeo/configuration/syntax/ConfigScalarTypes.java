@@ -70,14 +70,14 @@ public final class ConfigScalarTypes {
   public static final ConfigScalarType<Long> SIZE =
       ConfigScalarType.<Long>text(
               "a size such as 512MiB, 10GiB or 1.5TiB",
-              Map.of("pattern", "^[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE](iB)?)$"),
+              Map.of("pattern", "^[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE]i?B?)$"),
               ConfigScalarTypes::size)
           .withUnit();
 
   public static final ConfigScalarType<SizeOrPercent> AMOUNT =
       ConfigScalarType.<SizeOrPercent>text(
               "a size such as 10GiB or a percentage such as 20%",
-              Map.of("pattern", "^([0-9]{1,4}%|[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE](iB)?))$"),
+              Map.of("pattern", "^([0-9]{1,4}%|[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE]i?B?))$"),
               text ->
                   text.endsWith("%")
                       ? new SizeOrPercent.Percent(percent(text, 1000))

@@ -131,7 +131,8 @@ class DockerPluginIT {
 
   @Test
   void badOptionsAreExplainedAndCreateNothing() {
-    assertThat(create("bad", "size=10GB").stderr()).contains("invalid option 'size'", "write GiB");
+    assertThat(create("bad", "size=10XB").stderr())
+        .contains("invalid option 'size'", "unknown unit");
     assertThat(create("bad", "from=nothing").stderr()).contains("nothing does not exist");
     assertThat(create("bad", "from=vol0", "size=1M").stderr()).contains("omit 'size'");
     assertThat(create("bad", "fs=ntfs").stderr()).contains("use ext4 or xfs");
