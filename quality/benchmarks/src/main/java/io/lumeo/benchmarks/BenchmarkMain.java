@@ -10,6 +10,7 @@ import io.lumeo.benchmarks.hosts.LvmReportParsingBenchmark;
 import io.lumeo.benchmarks.hosts.SnapshotTransferBenchmark;
 import io.lumeo.benchmarks.hosts.SshBenchmark;
 import io.lumeo.benchmarks.measurement.ClusterSelection;
+import io.lumeo.benchmarks.mounted.MountedVolumeBenchmark;
 import io.lumeo.benchmarks.report.BenchmarkReport;
 import io.lumeo.benchmarks.s3.S3Benchmark;
 import io.lumeo.benchmarks.scale.ScaleBenchmark;
@@ -47,6 +48,7 @@ public final class BenchmarkMain {
       List.of(
           new Chapter("Over NBD, compared with peers", List.of("peers")),
           new Chapter("Flushed writes", List.of("flushes")),
+          new Chapter("A mounted volume", List.of("mounted")),
           new Chapter("A datanode's store", List.of("store")),
           new Chapter("The cluster, compared with Ceph and HDFS", List.of("cluster-volumes")),
           new Chapter("Cluster operations and failures", List.of("cluster-operations")),
@@ -111,7 +113,7 @@ public final class BenchmarkMain {
       var figures = part(name);
       figures.forEach(figure -> BenchmarkProgressLog.print(figure.row()));
       measured.put(name, figures);
-      if (ClusterSelection.isPublishable()) {
+      if (ClusterSelection.isPublishable() && !Boolean.getBoolean("smoke")) {
         renew(measured); // write immediately, because a later part may fail
       }
     }
@@ -146,6 +148,7 @@ public final class BenchmarkMain {
       case "page" -> List.of(); // measures nothing, so that only the page is rendered again
       case "peers" -> new NbdServerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
+      case "mounted" -> MountedVolumeBenchmark.run(root, scratch);
       case "store" -> StoreBenchmark.run(scratch);
       case "cluster-volumes" -> new ClusterBenchmark(root, scratch).throughput();
       case "cluster-operations" -> new ClusterBenchmark(root, scratch).operations();
@@ -168,7 +171,7 @@ public final class BenchmarkMain {
       case "transfer" -> SnapshotTransferBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
+              ("no part '%s'; there are peers, flushes, mounted, store, erasure, reads, trees, snapshots, open, process, metadata, server, scale,"
                       + " cluster with its parts cluster-volumes, cluster-operations, cluster-s3,"
                       + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, transfer")
