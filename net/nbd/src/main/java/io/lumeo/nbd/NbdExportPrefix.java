@@ -11,5 +11,9 @@ public final class NbdExportPrefix {
   /// tells the size only in the handshake.
   public static final String REFRESH = "refresh/";
 
+  /// Makes a trim a write-zeroes that may free blocks, for a client that expects a trimmed range to
+  /// read as zeroes. It precedes the other prefixes.
+  public static final String TRIM_ZEROES = "trim-zeroes/";
+
   private NbdExportPrefix() {}
 }

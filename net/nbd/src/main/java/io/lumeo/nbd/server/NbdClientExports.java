@@ -19,6 +19,8 @@ final class NbdClientExports implements NbdExportProvider {
   /// The size of the last export opened, if its client reconnects.
   private volatile long reconnectingSizeBytes = Long.MAX_VALUE;
 
+  private boolean trimZeroes;
+
   /// @param otherUser null for a client that may use all exports
   NbdClientExports(NbdServer server, @Nullable UnixDomainPrincipal otherUser) {
     this.server = server;
@@ -32,6 +34,16 @@ final class NbdClientExports implements NbdExportProvider {
 
   @Override
   public NbdExport open(String name) throws IOException {
+    trimZeroes = name.startsWith(NbdExportPrefix.TRIM_ZEROES);
+    return openPrefixed(name.substring(trimZeroes ? NbdExportPrefix.TRIM_ZEROES.length() : 0));
+  }
+
+  /// Whether the last export was opened with [NbdExportPrefix#TRIM_ZEROES].
+  boolean trimZeroes() {
+    return trimZeroes;
+  }
+
+  private NbdExport openPrefixed(String name) throws IOException {
     if (name.startsWith(NbdExportPrefix.RECONNECT)) {
       var plain = name.substring(NbdExportPrefix.RECONNECT.length());
       var export =

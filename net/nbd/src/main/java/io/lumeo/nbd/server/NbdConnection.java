@@ -133,7 +133,12 @@ final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
     try {
       next =
           new NbdRequestProcessor(
-              channel, session, resources, counters, () -> end(session, counters));
+              channel,
+              session,
+              exports.trimZeroes(),
+              resources,
+              counters,
+              () -> end(session, counters));
     } catch (RuntimeException | Error e) {
       // Most likely out of buffer memory: drop this client and release its export.
       LOG.log(Level.ERROR, "Cannot serve a connection", e);

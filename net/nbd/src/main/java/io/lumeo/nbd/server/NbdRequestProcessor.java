@@ -67,6 +67,7 @@ final class NbdRequestProcessor {
   private static final System.Logger LOG = System.getLogger(NbdRequestProcessor.class.getName());
 
   private final NbdHandshakeResult session;
+  private final boolean trimZeroes;
   private final BlockDevice device;
   private final NbdRequestValidator validator;
   private final NbdServerContext resources;
@@ -106,14 +107,17 @@ final class NbdRequestProcessor {
   /// @param contexts the status for each selected context
   private record StatusPayload(List<BlockStatusReply> contexts) implements ReplyPayload {}
 
+  /// @param trimZeroes whether a trimmed range must read as zeroes
   /// @param onEnd called once, after reading has ended and the last request has completed
   NbdRequestProcessor(
       SocketChannel channel,
       NbdHandshakeResult session,
+      boolean trimZeroes,
       NbdServerContext resources,
       NbdExportCounters counters,
       Runnable onEnd) {
     this.session = session;
+    this.trimZeroes = trimZeroes;
     this.device = session.export().device();
     this.validator = new NbdRequestValidator(session, resources.limits().payloadBytes());
     this.resources = resources;
@@ -569,6 +573,9 @@ final class NbdRequestProcessor {
   }
 
   private @Nullable ReplyPayload trim(int flags, long offset, long lengthBytes) throws IOException {
+    if (trimZeroes) {
+      return writeZeroes(flags, offset, lengthBytes);
+    }
     device.discard(offset, lengthBytes);
     return flushIfFua(flags);
   }

@@ -3,11 +3,14 @@ package io.lumeo.nbd.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.reflect.Proxy;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +47,32 @@ class NbdClientExportsTest {
   }
 
   @Test
+  void trimZeroesOnlyWithThePrefix() throws IOException {
+    var disk = new MemoryDevice(4096);
+    disk.write(0, MemorySegment.ofArray(new byte[] {1, 1, 1}));
+    var ignoringDiscards =
+        (BlockDevice)
+            Proxy.newProxyInstance(
+                BlockDevice.class.getClassLoader(),
+                new Class<?>[] {BlockDevice.class},
+                (_, method, arguments) ->
+                    method.getName().equals("discard") ? null : method.invoke(disk, arguments));
+    var socket = UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
+    var content = new byte[3];
+    try (var _ =
+            NbdServer.builder(TestExports.of("disk", ignoringDiscards))
+                .listenShared(socket)
+                .start();
+        var plain = NbdClient.connect(socket, "disk");
+        var zeroing = NbdClient.connect(socket, "trim-zeroes/reconnect/disk")) {
+      plain.discard(0, 1);
+      zeroing.discard(1, 1);
+      plain.read(0, MemorySegment.ofArray(content));
+    }
+    assertThat(content).containsExactly(1, 0, 1);
+  }
+
+  @Test
   void anotherUserGetsNothingWithoutAGrant() throws IOException {
     var owner = Files.readAttributes(directory, PosixFileAttributes.class);
     try (var server = NbdServerFixture.ofMemory()) {
@@ -51,7 +80,8 @@ class NbdClientExportsTest {
           new NbdClientExports(
               server.server, new UnixDomainPrincipal(owner.owner(), owner.group()));
       assertThat(exports.list()).isEmpty();
-      for (var name : List.of("disk", "reconnect/disk", "refresh/disk", "missing", "")) {
+      for (var name :
+          List.of("disk", "reconnect/disk", "refresh/disk", "trim-zeroes/disk", "missing", "")) {
         assertThatThrownBy(() -> exports.open(name)).isInstanceOf(StorageException.Denied.class);
       }
       assertThat(server.exports.openedCount()).isZero();
