@@ -110,6 +110,31 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// The guest's program search path.
   private static final String PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 
+  /// Reads requests from the console, and runs them.
+  private static final String COMMAND_LOOP =
+      """
+      exec </dev/tty0 >/dev/tty0
+      busybox stty raw -echo
+      echo ready
+      cd /run
+      work() {
+        request=$1
+        . "$request/command"
+        busybox setsid "$@" >"$request/stdout" 2>"$request/stderr" <"$request/stdin" &
+        echo $! >"$request/pid"
+        wait $!
+        echo $? >"$request/status"
+        echo "done $request"
+      }
+      while read -r verb request; do
+        case $verb in
+          run) work "$request" & ;;
+          ask) kill -TERM "-$(cat "$request/pid")" ;;
+          kill) kill -KILL "-$(cat "$request/pid")" ;;
+        esac
+      done
+      """;
+
   private final Path kernelDirectory;
   private final Path directory;
   private final Process kernel;
@@ -136,6 +161,38 @@ public final class UserModeLinuxGuest implements AutoCloseable {
   /// speed.
   public static UserModeLinuxGuest bootDebian12(List<Path> disks) {
     return boot(kernelDirectory("kernel-debian12"), disks, List.of());
+  }
+
+  /// Boots the system on the first disk, a copy of the one from `fetch-tools debian`, and returns
+  /// when systemd has reached `basic.target`. The host's files are in `/host`. Use only [#shell] to
+  /// run commands.
+  public static UserModeLinuxGuest bootSystemd(List<Path> disks) {
+    var kernel = kernelDirectory("kernel");
+    return boot(kernel, disks, List.of("mem=2G"), systemdInit(kernel));
+  }
+
+  /// Does the work of an initramfs, and adds the command loop as a service.
+  private static String systemdInit(Path kernelDirectory) {
+    return """
+    #!/bin/sh -e
+    export PATH=%s
+    busybox mount -t ext4 /dev/ubda /mnt
+    cd /mnt
+    busybox mount -t tmpfs -o mode=755 run run
+    requests=${0%%/*} modules=lib/modules/$(uname -r) units=run/systemd/system
+    mkdir -p host ".$requests" "$modules" $units/multi-user.target.wants
+    busybox mount --bind "$requests" ".$requests"
+    busybox mount --bind %s "$modules"
+    cat >run/commands <<'END'
+    %s
+    END
+    printf '[Service]\\nUser=root\\nExecStart=/bin/sh /run/commands\\n' >$units/commands.service
+    ln -s ../commands.service $units/multi-user.target.wants/
+    ln -s /dev/null $units/getty.target
+    busybox pivot_root . host
+    exec /lib/systemd/systemd --show-status=yes --log-color=no
+    """
+        .formatted(PATH, quoted(kernelDirectory.resolve("modules").toString()), COMMAND_LOOP);
   }
 
   /// Boots a diskless guest with a network in which `127.0.0.1` is this host. Needs root. The
@@ -170,9 +227,15 @@ public final class UserModeLinuxGuest implements AutoCloseable {
 
   private static UserModeLinuxGuest boot(
       Path kernelDirectory, List<Path> disks, List<String> options) {
+    return boot(kernelDirectory, disks, options, shellInit(kernelDirectory));
+  }
+
+  private static UserModeLinuxGuest boot(
+      Path kernelDirectory, List<Path> disks, List<String> options, String initScript) {
     try {
       var directory = Files.createTempDirectory("lumeo-kernel-").toRealPath();
-      writeInit(kernelDirectory, directory.resolve("init"));
+      var init = Files.writeString(directory.resolve("init"), initScript);
+      Files.setPosixFilePermissions(init, PosixFilePermissions.fromString("rwx------"));
       var builder =
           new ProcessBuilder(commandLine(directory, disks, options))
               .directory(kernelDirectory.toFile())
@@ -259,13 +322,12 @@ public final class UserModeLinuxGuest implements AutoCloseable {
         .expectSuccess();
   }
 
-  private static void writeInit(Path kernelDirectory, Path init) throws IOException {
+  private static String shellInit(Path kernelDirectory) {
     var loads =
         loads(kernelDirectory, WANTED_MODULES.stream().map(name -> "kernel/drivers/" + name));
     var oneNbdDevice =
         loads(kernelDirectory, Stream.of("kernel/drivers/block/nbd")) + " nbds_max=1";
-    Files.writeString(init, initScript(loads + "\n" + oneNbdDevice));
-    Files.setPosixFilePermissions(init, PosixFilePermissions.fromString("rwx------"));
+    return initScript(loads + "\n" + oneNbdDevice);
   }
 
   private static String loads(Path kernelDirectory, Stream<String> modules) {
@@ -299,29 +361,10 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     devices { use_devicesfile=0 scan="/dev" filter=["a|/dev/ubd|", "r|.*|"] }
     backup { backup=0 archive=0 }
     CONF
-    exec </dev/tty0 >/dev/tty0
-    busybox stty raw -echo
     %s
-    echo ready
-    cd /run
-    work() {
-      request=$1
-      . "$request/command"
-      busybox setsid "$@" >"$request/stdout" 2>"$request/stderr" <"$request/stdin" &
-      echo $! >"$request/pid"
-      wait $!
-      echo $? >"$request/status"
-      echo "done $request"
-    }
-    while read -r verb request; do
-      case $verb in
-        run) work "$request" & ;;
-        ask) kill -TERM "-$(cat "$request/pid")" ;;
-        kill) kill -KILL "-$(cat "$request/pid")" ;;
-      esac
-    done
+    %s
     """
-        .formatted(PATH, AHEAD, loads);
+        .formatted(PATH, AHEAD, loads, COMMAND_LOOP);
   }
 
   private static Path kernelDirectory(String name) {
@@ -566,6 +609,19 @@ public final class UserModeLinuxGuest implements AutoCloseable {
     }
   }
 
+  /// Runs a shell script that powers the guest off, waits for that, and returns the kernel log.
+  public String powerOffWith(String script) {
+    try {
+      begin("", PATH, List.of("sh", "-ec", script), null);
+    } catch (GuestExitedError gone) {
+      throw broken("the guest is already gone");
+    }
+    waitForEnd();
+    var log = kernelLog();
+    removeDirectory();
+    return log;
+  }
+
   /// Kills the kernel without flushing its caches. Unlike in a real power cut, all data that
   /// reached the disk files is kept.
   public void cutPower() {
@@ -596,7 +652,8 @@ public final class UserModeLinuxGuest implements AutoCloseable {
       if (!kernel.waitFor(TestTimeouts.HANG.toSeconds(), TimeUnit.SECONDS)) {
         kernel.descendants().forEach(ProcessHandle::destroyForcibly);
         kernel.toHandle().destroyForcibly();
-        throw new AssertionError("the kernel did not power off in " + TestTimeouts.HANG);
+        throw new AssertionError(
+            "the kernel did not power off in %s:%n%s".formatted(TestTimeouts.HANG, kernelLog()));
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
