@@ -31,7 +31,7 @@ public final class HelpLayout {
           new Topic("Containers", "csi docker-plugin snapshotter"),
           new Topic(
               "Administration",
-              "serve login config agent helper lvm grow trim tune plan state completion help"));
+              "serve service login config agent helper lvm grow trim tune plan state completion help"));
 
   private static final Set<String> COMMON_OPTIONS =
       Set.of("--dir", "--config", "--state", "--output", "--dry-run", "--yes", "--debug", "--help");

@@ -15,6 +15,7 @@ import io.lumeo.plugins.containerd.ContainerdSnapshotter;
 import io.lumeo.plugins.csi.CsiDriver;
 import io.lumeo.plugins.docker.DockerVolumePlugin;
 import io.lumeo.service.UserInteraction;
+import io.lumeo.service.local.DaemonRunnerService;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.mount.AttachmentService;
 import io.lumeo.service.mount.FileSystemType;
@@ -104,6 +105,7 @@ public final class PluginCommands {
         var _ = recovery.scheduleWithFixedDelay(() -> recover(attachments), 5, 5, TimeUnit.SECONDS);
         session.stop().arm();
         session.console().print("listening on %s%n".formatted(socket));
+        DaemonRunnerService.reportListening(socket);
         session.stop().await();
       }
 

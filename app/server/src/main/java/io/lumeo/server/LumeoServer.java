@@ -235,7 +235,10 @@ public final class LumeoServer implements AutoCloseable {
   /// Starts operations, if configured. Waiting for the listeners does not include this.
   public void startManagement() {
     operations.ifPresent(ServerAgentRuntime::start);
-    standby = full.map(disk -> SystemdWatchdogKeepalive.start(disk.warning()));
+    if (operations.isEmpty()) {
+      var status = full.map(DiskFullChangeRejector::warning).orElse("serving without an agent");
+      standby = Optional.of(SystemdWatchdogKeepalive.start(status));
+    }
   }
 
   /// Start-up warnings, one line each.

@@ -62,13 +62,18 @@ public final class Main {
             "serve",
             "Run the server: agent, REST API, web console and NBD.",
             () -> new ServeCommand(environment, console, stop));
+    var service =
+        new SubcommandDefinition(
+            "service",
+            "Run a pool's server as a systemd service.",
+            () -> new SystemServiceCommands(environment, console));
     var login =
         new SubcommandDefinition(
             "login",
             "Print a one-time login link for the web console.",
             () -> new LoginCommand(environment, console));
     return Stream.of(
-            List.of(up, serve, login),
+            List.of(up, serve, service, login),
             CliCommandRegistry.entries(
                 environment, console, stop, AgentMonitoring.factory(BuildVersion.current())),
             PluginCommands.entries(new CliSession(environment, console, stop)),

@@ -9,7 +9,6 @@ import io.lumeo.cli.PoolFileOptions;
 import io.lumeo.cli.PoolLocationOptions;
 import io.lumeo.cli.pools.PoolFormatOptions;
 import io.lumeo.service.StopSignal;
-import io.lumeo.service.client.RunningServerInfo;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.thin.volume.PoolFiles;
@@ -17,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,31 +35,7 @@ final class UpCommand implements Callable<Integer> {
 
   @Mixin private PoolFileOptions fileOptions = new PoolFileOptions();
 
-  @Option(
-      names = "--nbd",
-      paramLabel = "WHERE",
-      description = {
-        "Where to serve NBD: 'none', 'unix' (default; a socket that only its owner can"
-            + " use), or that socket plus a TCP address such as "
-            + ServerOptions.NBD_ADDRESS
-            + ".",
-        "NBD on TCP has no authentication: every local user can read and write the volumes."
-      },
-      defaultValue = NbdListeners.UNIX)
-  private String nbd = NbdListeners.UNIX;
-
-  @Option(
-      names = "--rest",
-      paramLabel = "ADDRESS",
-      description = "REST listen address (default: " + ServerOptions.REST_ADDRESS + ").",
-      defaultValue = ServerOptions.REST_ADDRESS)
-  private String rest = ServerOptions.REST_ADDRESS;
-
-  @Option(
-      names = "--socket",
-      paramLabel = "FILE",
-      description = "The Unix socket for NBD (default: DIR/nbd.sock).")
-  private @Nullable Path socket;
+  @Mixin private ListenOptions listen = new ListenOptions();
 
   @Option(
       names = "--volume",
@@ -135,8 +109,8 @@ final class UpCommand implements Callable<Integer> {
         format,
         firstVolume,
         firstVolumeSize.bytes(),
-        NbdListeners.of(nbd, socket == null ? directory.resolve(RunningServerInfo.SOCKET) : socket),
-        ServerOptions.address(rest));
+        listen.nbd(directory),
+        listen.rest());
   }
 
   /// The pool is served with or without an agent.

@@ -1,6 +1,7 @@
 package io.lumeo.server.cluster;
 
 import io.lumeo.agent.process.SignalHandlers;
+import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.NodeSupervisor;
@@ -45,7 +46,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     var configuration = NodeConfiguration.read(file, role);
     nameProcess();
     if (System.getenv(SUPERVISED) != null) {
@@ -55,6 +56,7 @@ public final class ClusterNodeCommand implements Callable<Integer> {
       SignalHandlers.on("USR1", log::reopen);
       try (var _ = NodeSupervisor.start(configuration, ClusterNodeCommand::die)) {
         stop.arm();
+        SystemdNotifier.ofProcess().ready("running as " + configuration.id());
         stop.await();
         LOG.log(Level.INFO, "stopping");
       } catch (IOException e) {

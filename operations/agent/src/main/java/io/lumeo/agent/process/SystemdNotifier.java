@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /// Client of systemd's notification protocol (sd_notify); does nothing without systemd.
 ///
-/// systemd starts dependent units once the agent is ready, and restarts it after `WatchdogSec=` of
+/// systemd starts dependent units once a service is ready, and restarts it after `WatchdogSec=` of
 /// silence. Uses `systemd-notify`, since the JDK has no Unix datagram sockets and this module makes
 /// no native calls.
 public final class SystemdNotifier {
@@ -56,7 +56,7 @@ public final class SystemdNotifier {
             .map(span -> Duration.ofNanos(Long.parseLong(span) * 1000)));
   }
 
-  /// Reports that the agent has started.
+  /// Reports that the service has started.
   ///
   /// @throws InterruptedException if the thread is interrupted
   public void ready(String status) throws InterruptedException {
@@ -72,7 +72,7 @@ public final class SystemdNotifier {
     }
   }
 
-  /// Reports that the agent is shutting down.
+  /// Reports that the service is shutting down.
   ///
   /// @throws InterruptedException if the thread is interrupted
   public void stopping() throws InterruptedException {
@@ -104,12 +104,12 @@ public final class SystemdNotifier {
     }
   }
 
-  /// A failed notification must not stop the agent.
+  /// A failed notification must not stop the service.
   private static void warn(HostCommand command, String reason) {
     LOG.log(
         System.Logger.Level.WARNING,
         () ->
-            "cannot notify systemd, which may restart the agent: %s: %s"
+            "cannot notify systemd, which may restart this service: %s: %s"
                 .formatted(command, reason));
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.MonitoringListener;
 import io.lumeo.agent.process.AgentProcess;
+import io.lumeo.agent.process.SystemdNotifier;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.commands.helper.RootHelperServer;
@@ -48,7 +49,15 @@ public record DaemonRunnerService(LocalServiceContext context) {
     try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed)) {
       started.run();
       context.requester().stop().arm();
+      reportListening(socket);
       context.requester().stop().await();
     }
+  }
+
+  /// Tells systemd, if it has started this process, that dependent units may start.
+  ///
+  /// @throws InterruptedException if the thread is interrupted
+  public static void reportListening(Path socket) throws InterruptedException {
+    SystemdNotifier.ofProcess().ready("listening on " + socket);
   }
 }

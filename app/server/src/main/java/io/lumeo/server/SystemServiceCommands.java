@@ -1,0 +1,60 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.CliConsole;
+import io.lumeo.cli.PoolLocationOptions;
+import io.lumeo.service.local.PoolDirectoryLocator;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.pool.PoolUnitService;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo service`: runs `lumeo up` as a systemd service.
+@Command(name = "service", synopsisSubcommandLabel = "COMMAND")
+final class SystemServiceCommands {
+  private final ProcessEnvironment environment;
+  private final CliConsole console;
+
+  SystemServiceCommands(ProcessEnvironment environment, CliConsole console) {
+    this.environment = environment;
+    this.console = console;
+  }
+
+  @Command(
+      name = "install",
+      description = "Serve a pool now and at every boot, as the owner of its directory.")
+  void install(
+      @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
+          @Nullable Path directory,
+      @Mixin ListenOptions listen)
+      throws IOException, InterruptedException {
+    var launcher = Path.of(console.command()).toAbsolutePath().normalize();
+    var unit = PoolUnitService.ofHost().install(orDefault(directory), launcher, listen.arguments());
+    console.print(
+        "%s is running as user %s, and starts at every boot%n".formatted(unit.name(), unit.user()));
+    if (!unit.managesFileSystems()) {
+      console.warn(
+          ("user %s cannot freeze, grow or trim mounted file systems, so scheduled snapshots are only"
+                  + " crash-consistent; to change that, give the directory to root and install it again")
+              .formatted(unit.user()));
+    }
+  }
+
+  @Command(name = "uninstall", description = "Stop and remove a pool's service, and keep the pool.")
+  void uninstall(
+      @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocationOptions.DIRECTORY)
+          @Nullable Path directory)
+      throws IOException, InterruptedException {
+    var name = PoolUnitService.ofHost().uninstall(orDefault(directory));
+    console.print("stopped and removed %s; the pool is unchanged%n".formatted(name));
+  }
+
+  private Path orDefault(@Nullable Path directory) throws IOException {
+    return directory == null
+        ? PoolDirectoryLocator.defaultDirectory(environment.variables())
+        : directory;
+  }
+}
