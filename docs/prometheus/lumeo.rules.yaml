@@ -753,6 +753,35 @@ groups:
           summary: "A storage tool reports a warning: {{ $labels.host }}"
           description: "The warning comes from one of the host's own storage tools (LVM or Ceph)."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: MountFailed
+        expr: "lumeo_problem{code=\"mount-failed\"} >= 1"
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "A mounted file system has failed: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Programs that use the file system get I/O errors until it is mounted again."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: MountWaiting
+        expr: "lumeo_problem{code=\"mount-waiting\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A mounted file system is waiting for its server: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Programs that use the file system hang, and continue when the server is reachable again."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
+      - alert: SettingIneffective
+        expr: "lumeo_problem{code=\"setting-ineffective\"} >= 1"
+        for: "120s"
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A setting has no effect: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Nothing is extended or trimmed by this setting, so space may run out."
+          next_steps: "lumeo doctor --host '{{ $labels.host }}' # read-only"
       - alert: NoQuorum
         expr: "lumeo_problem{code=\"no-quorum\"} >= 1"
         for: "120s"

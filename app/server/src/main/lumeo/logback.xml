@@ -1,7 +1,7 @@
 <!--
   What is said on standard error: a line of JSON for each record, warnings and worse from libraries,
   everything that Lumeo says from info up. 'lumeo up' writes them to lumeo.log in its directory, and only
-  warnings and errors here.
+  warnings and errors here, as plain text. Ordinary commands print only those.
 
   This file is looked at every ten seconds, so a level is changed while the server or the agent runs.
   The field "logger" of a line is the name to give; a level of a name is that of all below it. For

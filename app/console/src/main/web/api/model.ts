@@ -199,6 +199,9 @@ export interface Volume extends StorageObject {
   holders: string[];
   fileSystem: string | null;
   mountPoint: string | null;
+  mountPoints: string[];
+  mountState: 'unmounted' | 'read-write' | 'read-only' | 'waiting' | 'failed';
+  mountProblem: string | null;
   fileSystemSizeBytes: number | null;
   fileSystemUsedBytes: number | null;
   /** Whether an encrypted volume is currently unlocked. */
@@ -246,7 +249,7 @@ export interface Overview {
 }
 
 /** A retention rule with a snapshot count; 0 disables the rule. */
-export type Bucket = 'last' | 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearly' | 'minKeep';
+export type Bucket = 'last' | 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearly' | 'minKeep' | 'deletedVolumeDays';
 export type Retention = Partial<Record<Bucket, number | null>>;
 
 /** @property local the wall-clock time in the policy's time zone */
@@ -254,6 +257,29 @@ export interface UpcomingPolicyRun {
   scheduled: string;
   due: string;
   local: string;
+}
+
+export interface Channel {
+  name: string;
+  kind: string;
+  allAlerts: boolean;
+  rules: number;
+}
+
+export interface GrowthRule {
+  name: string;
+  system: string;
+  volume: string;
+  threshold: number;
+  step: string;
+  maximumBytes: number | null;
+}
+
+/** An object to which a growth rule applies now. */
+export interface Growth {
+  uuid: string;
+  object: string;
+  rule: string;
 }
 
 export interface Policy {

@@ -15,6 +15,7 @@ import { useSession } from '../session.tsx';
 import { find, useStorage } from '../storage.ts';
 import { titleOf, translated } from '../problem-text.ts';
 import { useMessages } from '../messages/index.ts';
+import { Channels } from './channels.tsx';
 
 const RANK = { critical: 0, warning: 1, info: 2 };
 
@@ -53,6 +54,7 @@ export function AlertsPage() {
           {(silence) => <SilenceLine key={silence.id} silence={silence} />}
         </Lines>
       </Section>
+      <Channels />
     </Page>
   );
 }

@@ -73,7 +73,7 @@ function LastRun({ policy }: { policy: Policy }) {
   );
 }
 
-const BUCKETS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minKeep'] as const;
+const BUCKETS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minKeep', 'deletedVolumeDays'] as const;
 
 /** The known time zones. If the browser has no list, the user can still type one. */
 const ZONES = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];

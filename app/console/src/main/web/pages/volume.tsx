@@ -18,6 +18,7 @@ import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
 import { SpaceExplanation, canExplain } from './explanation.tsx';
+import { FileSystemSection } from './file-system.tsx';
 import { RetentionSection } from './retention.tsx';
 import { MoveButton, Moving } from './migration.tsx';
 import { CreatePolicy } from './policies.tsx';
@@ -94,6 +95,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
       {!volume.isSnapshot && <Moving volume={volume} />}
+      <FileSystemSection volume={volume} />
       {canExplain(volume) ? <SpaceExplanation volume={volume} /> : <Space volume={volume} others={all.length} />}
       {family && family.children.length > 0 && (
         <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
@@ -117,10 +119,10 @@ function Space({ volume, others }: Of & { others: number }) {
   const pool = find(useStorage('pools', volume.system).data, volume.poolUuid);
   const taken = takenBytes(volume);
   const freed = volume.exclusiveBytes === null ? null : Math.min(taken, volume.exclusiveBytes);
-  const fill = fillOf(volume);
+  const fill = volume.storeSizeBytes === null ? null : fillOf(volume);
   return (
     <Section title={t.volumes.space}>
-      {fill && <Filled title={t.targets[volume.storeSizeBytes === null ? 'file-system' : 'snapshot-store'] ?? ''} {...fill} thresholds={volume.thresholds} />}
+      {fill && <Filled title={t.targets['snapshot-store'] ?? ''} {...fill} thresholds={volume.thresholds} />}
       {pool && (
         <>
           <p className="figure">
@@ -150,7 +152,7 @@ function Space({ volume, others }: Of & { others: number }) {
 
 function Member({ descent: { volume, children }, current }: { descent: LineageNode<Located<Volume>>; current: string }) {
   const { t, language } = useMessages();
-  const role = volume.isSnapshot ? 'snapshot' : volume.originUuid === null ? 'volume' : 'clone';
+  const role = volume.isSnapshot ? 'snapshot' : volume.origin === null ? 'volume' : 'clone';
   return (
     <li>
       <Link href={pageOf(volume)} className={`member ${role}`} aria-current={volume.uuid === current ? 'true' : undefined}>

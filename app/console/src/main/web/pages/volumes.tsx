@@ -97,6 +97,13 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
       by: (each) => each.backedUpAt ?? '',
       isExtra: true,
     },
+    volumes.some((each) => each.mountPoint) && {
+      key: 'mount',
+      title: t.mounts.mountedOn,
+      show: ({ mountPoint, mountState }) => mountPoint && (mountState === 'read-write' ? mountPoint : `${mountPoint} (${t.mounts.states[mountState]})`),
+      by: (each) => each.mountPoint ?? '',
+      isExtra: true,
+    },
     volumes.some((each) => fillOf(each) !== null) && {
       key: 'fill',
       title: t.volumes.fill,

@@ -39,6 +39,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case SHOW_HOST -> "host show --host {host}";
       case FORECAST -> "forecast {name} --host {host}";
       case MEASURE_LAYOUTS -> "tune layout";
+      case ADD_CHANNEL -> "channel add";
       case SILENCE_ALERTS -> "alerts silence";
       case LIST_PLANS -> "plan list";
       case LIST_POOLS -> "pool list";
@@ -60,6 +61,7 @@ public final class CliCommandFormatter implements RemedyCommandFormatter {
       case EXPORT_VOLUME -> "volume export {name}";
       case MOUNT_VOLUME -> "volume mount";
       case UNMOUNT_VOLUME -> "volume umount {name} --dir {directory}";
+      case REMOUNT_VOLUME -> "volume mount {name} {path}";
       case RESIZE_VOLUME -> "volume resize {name} {size}";
       case TRIM_VOLUME -> "volume trim {name}";
       case TRASH_VOLUME -> "volume delete {name} --keep-for {time}";

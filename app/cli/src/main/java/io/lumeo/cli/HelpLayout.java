@@ -26,7 +26,7 @@ public final class HelpLayout {
       List.of(
           new Topic("Volumes", "up volume snapshot clone pool migration"),
           new Topic("Protection", "policy retention backup trash"),
-          new Topic("Monitoring", "doctor host alerts forecast report audit"),
+          new Topic("Monitoring", "doctor host alerts channel forecast report audit"),
           new Topic("Cluster", "cluster client access-key"),
           new Topic("Containers", "csi docker-plugin snapshotter"),
           new Topic(

@@ -162,6 +162,8 @@ public final class ResultPrinter {
           items.isEmpty()
               ? "-"
               : oneLine(String.join(", ", items.stream().map(Object::toString).toList()));
+      case String text when text.isEmpty() -> "-";
+      case String time when name.endsWith("At") -> oneLine(time.replaceFirst("\\.\\d+Z$", "Z"));
       default -> oneLine(value.toString());
     };
   }

@@ -120,9 +120,9 @@ class CommandsTest {
     assertThat(ok("volume", "resize", "v", "+1G").out())
         .startsWith("volume 'v' resized to 2 GiB\nany file system on the volume keeps its size");
     assertThat(ok("volume", "show", "v").out())
-        .contains("size:            2 GiB (2147483648)")
-        .contains("exclusive:       192 KiB (196608)")
-        .contains("quota:           32 MiB (33554432)");
+        .contains("size:             2 GiB (2147483648)")
+        .contains("exclusive:        192 KiB (196608)")
+        .contains("quota:            32 MiB (33554432)");
     assertThat(ok("volume", "trim", "v").out()).endsWith("0 B reclaimed from 'v'\n");
     assertThat(ok("volume", "delete", "v", "--now", "--yes").out())
         .isEqualTo("volume 'v' deleted\n");
@@ -144,7 +144,7 @@ class CommandsTest {
     assertThat(json("snapshot", "list", "c")).isEqualTo(List.of());
     assertThat(ok("snapshot", "delete", "monday", "--now", "--yes").out())
         .isEqualTo("snapshot 'monday' deleted\n");
-    assertThat(ok("pool", "check").out()).startsWith("clean: 2 devices, 1 data blocks");
+    assertThat(ok("pool", "check").out()).startsWith("clean: 2 devices, 1 data block");
   }
 
   @Test

@@ -93,7 +93,7 @@ class PoolCheckCommandTest {
     refusedBecauseOfTheMark();
 
     assertThat(ok("pool", "check", "--clear-needs-check"))
-        .startsWith("clean: 1 devices, 3 data blocks");
+        .startsWith("clean: 1 device, 3 data blocks");
 
     assertThat(ok("pool", "check", "-o", "json")).contains("\"needsCheck\" : false");
     ok("volume", "create", "w", "1G");
@@ -116,7 +116,7 @@ class PoolCheckCommandTest {
     var dump = ok("pool", "dump");
     var bare = Files.move(metadata.path(), directory.resolve("copy")).toString();
 
-    assertThat(ok("pool", "check", bare)).startsWith("clean: 1 devices, 3 data blocks");
+    assertThat(ok("pool", "check", bare)).startsWith("clean: 1 device, 3 data blocks");
     assertThat(ok("pool", "check", "--meta", bare)).startsWith("clean: ");
     assertThat(ok("pool", "dump", bare)).isEqualTo(dump);
     assertThat(lumeo.run("pool", "dump", bare, "--meta", bare).err()).contains("not both");

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.ByteSize;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.pools.ThinPoolView;
 import io.lumeo.thin.volume.PoolFiles;
@@ -49,13 +50,13 @@ final class StartupBanner {
         server.createdPool()
             ? "Created a pool of %s (sparse) with %s blocks in %s.\n"
                 .formatted(size, ByteSize.format(pool.dataBlockSizeBytes()), location())
-            : "Opened the pool in %s: %s of %s used, %d volumes, %d snapshots.\n"
+            : "Opened the pool in %s: %s of %s used, %s, %s.\n"
                 .formatted(
                     location(),
                     ByteSize.format(pool.dataUsedBytes()),
                     size,
-                    pool.volumeCount(),
-                    pool.snapshotCount());
+                    HumanFormat.count(pool.volumeCount(), "volume"),
+                    HumanFormat.count(pool.snapshotCount(), "snapshot"));
     return pool.readOnly()
         ? summary + "The pool is served read-only, without policies or monitoring.\n"
         : summary;

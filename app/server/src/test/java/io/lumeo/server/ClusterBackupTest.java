@@ -223,7 +223,7 @@ class ClusterBackupTest {
           .contains(
               String.valueOf(Json.at(summary, "path")),
               "restored 4 extents",
-              "read 1 files",
+              "read 1 file",
               "of 3 volumes")
           .containsPattern("result: +passed in \\d+\\.\\d s");
 
@@ -278,7 +278,7 @@ class ClusterBackupTest {
 
       assertThat(
               LumeoInProcess.run("cluster drill DIR/data --report DIR/report", directory).output())
-          .contains("read 1 files", "passed");
+          .contains("read 1 file", "passed");
 
       cluster.nodes().stop(fragments.getLast().current().getFirst().node());
       assertThat(cluster.run("cluster backup --data DIR/other").output()).contains("backup failed");

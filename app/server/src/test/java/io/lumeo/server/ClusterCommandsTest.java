@@ -129,7 +129,7 @@ class ClusterCommandsTest {
         .untilAsserted(() -> {
           var waiting = cluster.run("cluster decommission datanode-4 --timeout 1s");
           assertThat(waiting.exitCode()).isEqualTo(ExitCode.TIMED_OUT.code());
-          assertThat(waiting.output()).contains("datanode-4 has 1 extents left; 1 waiting: ");
+          assertThat(waiting.output()).contains("datanode-4 has 1 extent left; 1 waiting: ");
         });
     cluster.lumeo("cluster decommission datanode-4 --stop");
     cluster.lumeo("cluster maintenance %s --stop".formatted(spare));
@@ -225,7 +225,7 @@ class ClusterCommandsTest {
     assertThat(cluster.refused(ExitCode.USAGE, "cluster salvage frail --discard"))
         .contains("permanently lost", "datanode-4", "--yes");
     assertThat(cluster.lumeo("cluster salvage frail --discard --yes"))
-        .contains("1 extents of frail will be permanently lost");
+        .contains("1 extent of frail will be permanently lost");
 
     assertThat(cluster.read("frail", 0)).isZero();
     cluster.nodes().start("datanode-4");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.ServerFixture.Reply;
+import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.RepositoryPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,6 +151,11 @@ class OpenApiConformanceTest {
       case "POST /api/v1/migrations/{migration}/cancel",
           "POST /api/v1/migrations/{migration}/finish" ->
           askAboutNew("migration", server::anyMigration, operation, valid, names);
+      case "POST /api/v1/growth-rules" -> {
+        FakeDriver.opened("rack", directory.resolve("state"))
+            .thinVolume("upper", "mounted", 1 << 20);
+        yield server.own("POST", path, valid.body(operation));
+      }
       case "DELETE /api/v1/tasks/{task}" ->
           askAboutNew("task", server::beginTask, operation, valid, names);
       case "DELETE /api/v1/systems/{system}/trash/{volume}" ->

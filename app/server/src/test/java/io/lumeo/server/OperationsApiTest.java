@@ -35,6 +35,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the operations resources on a `lumeo up` server with a pool and its agent.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -486,5 +488,38 @@ class OperationsApiTest {
     }
     response.body().close();
     reader.join();
+  }
+
+  @Test
+  void aChannelIsTestedAndKeepsItsSecret() throws Exception {
+    var body =
+        "{\"name\": \"chat\", \"kind\": \"webhook\", \"url\": \"http://127.0.0.1:1/hunter2\"%s}";
+    assertThat(send("POST", "/channels", body.formatted("")).body())
+        .contains("test message failed")
+        .doesNotContain("hunter2");
+    assertThat(get("/channels")).isEmpty();
+
+    assertThat(one("POST", "/channels", body.formatted(", \"skipTest\": true"), 201))
+        .containsEntry("allAlerts", true);
+
+    assertThat(get("/channels").toString()).contains("chat").doesNotContain("hunter2");
+    assertThat(directory.resolve("conf.d/channels.yaml")).content().doesNotContain("hunter2");
+    assertThat(directory.resolve("state/audit.jsonl")).content().doesNotContain("hunter2");
+    assertThat(send("DELETE", "/channels/chat", "").statusCode()).isEqualTo(204);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'kind': 'command'",
+        "'kind': 'webhook', 'urlFile': '/etc/shadow'",
+        "'kind': 'webhook', 'url': 'env:HOME'",
+        "'kind': 'webhook', 'url': 'file:///etc/shadow'",
+        "'kind': 'webhook', 'url': 'https://example.com', 'tokenFile': '/etc/shadow'"
+      })
+  void aChannelCannotRunProgramsOrReadTheHost(String fields) throws Exception {
+    var body = "{'name': 'x', 'skipTest': true, %s}".formatted(fields).replace('\'', '"');
+
+    assertThat(send("POST", "/channels", body).statusCode()).isEqualTo(400);
   }
 }

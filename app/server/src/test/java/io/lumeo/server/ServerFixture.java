@@ -54,6 +54,8 @@ final class ServerFixture implements AutoCloseable {
           pool: "*"
           threshold: 80%
           step: 10%
+        - {name: spare, volume: spare}
+      channels: [{name: quiet, kind: command, command: [/bin/true]}]
       """;
 
   private final FakeOidcProvider provider = FakeOidcProvider.start();
@@ -309,6 +311,8 @@ final class ServerFixture implements AutoCloseable {
     names.put("file", "1");
     names.put("key", "backup");
     names.put("policy", "nightly");
+    names.put("rule", "spare");
+    names.put("channel", "quiet");
     names.put("by", "anna");
     names.put("user", "ada");
     names.put("password", PASSWORD);

@@ -44,7 +44,8 @@ class ServerLogFileTest {
 
     assertThat(directory.resolve(ServerLogFile.NAME)).content().contains("starting", "nearly full");
     assertThat(console.toString(StandardCharsets.UTF_8))
-        .contains("nearly full", "afterwards")
+        .startsWith("warning: nearly full\n{")
+        .contains("afterwards")
         .doesNotContain("starting");
   }
 

@@ -51,7 +51,7 @@ class UpIT {
     }
     assertThat(directory.resolve("server.json")).doesNotExist();
     assertThat(directory.resolve("nbd.sock")).doesNotExist();
-    ok("pool check", "clean: 1 devices, 1 data blocks");
+    ok("pool check", "clean: 1 device, 1 data block");
     try (var up = LumeoProcess.up(directory)) {
       assertThat(up.log()).contains("Opened the pool in " + directory + ": 64 KiB of ");
       assertThat(read(up, 0)).isEqualTo(5);

@@ -12,6 +12,7 @@ import io.lumeo.audit.AuditLogLocation;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.AuditSpaceReserve;
 import io.lumeo.audit.SecretRedactor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
@@ -233,7 +234,9 @@ public final class Agent implements AutoCloseable {
   /// @throws InterruptedException if the thread is interrupted
   public void run(SystemdNotifier supervisor) throws IOException, InterruptedException {
     recordEvent(
-        "agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
+        "agent.start",
+        AuditResult.DONE,
+        "%s".formatted(HumanFormat.count(configuration().hosts().size(), "host")));
     var jobs = new LoopGroup();
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
     for (var job : monitoring.jobs()) {
@@ -246,7 +249,7 @@ public final class Agent implements AutoCloseable {
     try {
       openHosts(configuration());
       jobs.start("duties");
-      supervisor.ready("managing %d hosts".formatted(groups.size()));
+      supervisor.ready("managing %s".formatted(HumanFormat.count(groups.size(), "host")));
       while (!stopping.get()) {
         housekeep();
         feedWatchdog(supervisor, jobs);

@@ -4,6 +4,7 @@ import io.lumeo.agent.InstrumentedCommandRunner.Prefetch;
 import io.lumeo.agent.change.InterruptedPlanRecovery;
 import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendRun;
 import io.lumeo.agent.runs.BackupScheduler;
 import io.lumeo.agent.runs.ResolvedPolicy;
@@ -47,6 +48,9 @@ final class HostWorker {
   /// Maximum age of the inventory if file systems are auto-extended (only the inventory shows their
   /// usage) or an extension is waiting for free space.
   private static final Duration GROWTH_INVENTORY_MAX_AGE = Duration.ofMinutes(1);
+
+  /// The longest poll interval for auto-extended file systems, if an inventory is cheap.
+  private static final Duration GROWTH_POLL_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(2);
 
@@ -254,7 +258,14 @@ final class HostWorker {
     return known;
   }
 
+  /// Only an inventory shows mounts and their usage.
   private boolean isOld(Inventory known) {
+    if (host.system().isInventoryCheap()
+        || growingFileSystems(known)
+            .flatMap(this::filling)
+            .anyMatch(left -> left.compareTo(INVENTORY_MAX_AGE) < 0)) {
+      return true;
+    }
     var growing = state.configuration().get().growth();
     var longest =
         isBlocked
@@ -299,14 +310,27 @@ final class HostWorker {
                       MetricUnit.SECONDS.format(interval.interval().toMillis() / 1000.0),
                       interval.reason()));
     }
-    return time.instant().plus(interval.interval());
+    boolean isWatched =
+        host.system().isInventoryCheap()
+            && growingFileSystems(fresh).findAny().isPresent()
+            && interval.interval().compareTo(GROWTH_POLL_INTERVAL) > 0;
+    return time.instant().plus(isWatched ? GROWTH_POLL_INTERVAL : interval.interval());
+  }
+
+  private Stream<AutoExtendCandidate> growingFileSystems(Inventory seen) {
+    return AutoExtendCandidate.of(
+            host.name(), seen, state.configuration().get().growth(), ForecastSource.none())
+        .stream()
+        .filter(item -> item.facts().target() == AutoExtendTargetKind.FILE_SYSTEM);
   }
 
   /// The shortest time to full on the host at current rates, or null if nothing fills.
   private @Nullable Duration timeToFull(Inventory fresh) {
     return Stream.concat(
             fresh.pools().stream().flatMap(this::filling),
-            fresh.volumes().stream().flatMap(this::filling))
+            Stream.concat(
+                fresh.volumes().stream().flatMap(this::filling),
+                growingFileSystems(fresh).flatMap(this::filling)))
         .min(Duration::compareTo)
         .orElse(null);
   }
@@ -318,6 +342,10 @@ final class HostWorker {
     return Stream.concat(
         filling(pool.uuid(), AutoExtendTargetKind.POOL_DATA, pool.data()),
         filling(pool.uuid(), AutoExtendTargetKind.POOL_METADATA, pool.metadata()));
+  }
+
+  private Stream<Duration> filling(AutoExtendCandidate item) {
+    return filling(item.uuid(), item.facts().target(), item.facts().usage());
   }
 
   private Stream<Duration> filling(Volume volume) {

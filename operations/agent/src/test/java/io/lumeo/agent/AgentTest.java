@@ -663,7 +663,7 @@ class AgentTest {
 
     assertThat(told.executed())
         .singleElement()
-        .hasToString("systemd-notify --ready '--status=managing 1 hosts'");
+        .hasToString("systemd-notify --ready '--status=managing 1 host'");
     assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);
     try (var database = StateDatabase.openReadOnly(place())) {
       assertThat(AuditIndex.view(database).find(AuditQuery.latest(1)).getFirst().entry().verb())

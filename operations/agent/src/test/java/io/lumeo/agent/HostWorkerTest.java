@@ -2,14 +2,18 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.process.ClockJumpDetector;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.HostCommandException;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.testing.FakeDriver;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +56,32 @@ class HostWorkerTest {
       work.monitor();
 
       assertThat(arguments).contains("fullreport");
+    }
+  }
+
+  @Test
+  void aFileSystemThatFillsInBurstsGrowsAtEachPoll(@TempDir Path directory) throws Exception {
+    try (var place = new AgentFixture(directory)) {
+      place.configure("growth: [{name: h, volume: v, step: 300M, maximum: 2G}]");
+      var rack = new FakeDriver().open("host", Map.of(), directory, place.time);
+      var contents = FakeDriver.opened("host", directory);
+      var volume = contents.thinVolume("upper", "v", 300L << 20);
+      var work =
+          new HostWorker(
+              AgentFixture.host(rack, new SimulatedHost()),
+              place.state(),
+              new HostWorkerHarness.NoOpMonitoring(),
+              new ClockJumpDetector(place.time),
+              _ -> Optional.empty(),
+              () -> false);
+
+      for (long mebibytes : List.of(600L, 900L)) {
+        assertThat(work.monitor()).isEqualTo(place.time.instant().plusSeconds(5));
+        contents.write(volume, 280L << 20);
+        work.monitor();
+        assertThat(contents.contents().volume(volume).orElseThrow().sizeBytes())
+            .isEqualTo(mebibytes << 20);
+      }
     }
   }
 }

@@ -42,7 +42,8 @@ public record Alert(
   ///
   /// @param level the index of the step
   /// @param severity the step's severity at that time
-  public record Announcement(int level, Severity severity, Instant at) {}
+  /// @param channels the channels that know of the alert
+  public record Announcement(int level, Severity severity, Instant at, List<String> channels) {}
 
   /// The lifecycle phase of an alert.
   public enum Phase {

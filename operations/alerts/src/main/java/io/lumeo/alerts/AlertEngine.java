@@ -35,6 +35,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The alerting service: evaluates observations, stores alerts in the state file and delivers
@@ -69,6 +70,13 @@ public final class AlertEngine {
       AlertSettings settings, List<NotificationChannel> channels, Map<String, SecretSource> pings) {
     Optional<NotificationChannel> channel(String name) {
       return channels.stream().filter(channel -> channel.name().equals(name)).findFirst();
+    }
+
+    List<String> channelsOf(Alert alert) {
+      return channels.stream()
+          .map(NotificationChannel::name)
+          .filter(name -> settings.routes().includes(alert.rule(), name))
+          .toList();
     }
 
     boolean has(String receiver) {
@@ -123,8 +131,9 @@ public final class AlertEngine {
           AlertEvaluator.evaluate(
               before, observations, advisors, store.withSilences(current.settings()), now);
       var posts = posts(evaluation, current, now);
-      if (!posts.isEmpty() || !evaluation.state().equals(before) || cache.isBehind()) {
-        cache.save(evaluation.state(), posts, now);
+      var state = withChannels(evaluation, current);
+      if (!posts.isEmpty() || !state.equals(before) || cache.isBehind()) {
+        cache.save(state, posts, now);
       }
 
     } finally {
@@ -135,12 +144,55 @@ public final class AlertEngine {
   private List<OutgoingMessage> posts(AlertEvaluation evaluation, Config current, Instant now) {
     var posts = new ArrayList<OutgoingMessage>();
     evaluation.message().ifPresent(message -> posts.addAll(posts(message, current, _ -> true)));
+    for (var channel : current.channels()) {
+      if (!channel.requiresResend()) {
+        var missed =
+            new AlertNotificationBatch(
+                now.toEpochMilli() + "-routed", now, missedBy(channel, evaluation));
+        posts.addAll(posts(missed, current, channel::equals));
+      }
+    }
     if (resentAt == null || resentAt.isAfter(now) || !resentAt.plus(RESEND_INTERVAL).isAfter(now)) {
       var standing = new AlertNotificationBatch(STANDING, now, evaluation.firing());
       posts.addAll(posts(standing, current, NotificationChannel::requiresResend));
       resentAt = now;
     }
     return posts;
+  }
+
+  /// The firing alerts that were announced while they were not routed to a channel.
+  private static List<AlertNotification> missedBy(
+      NotificationChannel channel, AlertEvaluation evaluation) {
+    var due =
+        evaluation.message().stream()
+            .flatMap(message -> message.notices().stream())
+            .map(notice -> notice.alert().fingerprint())
+            .collect(Collectors.toSet());
+    return evaluation.firing().stream()
+        .filter(notice -> {
+          var announced = notice.alert().announced();
+          return announced != null
+              && !announced.channels().contains(channel.name())
+              && !due.contains(notice.alert().fingerprint());
+        })
+        .toList();
+  }
+
+  /// The new state, in which each announced alert that fires is known to all its channels.
+  private static AlertState withChannels(AlertEvaluation evaluation, Config current) {
+    var firing =
+        evaluation.firing().stream().map(AlertNotification::alert).collect(Collectors.toSet());
+    var alerts = new ArrayList<Alert>();
+    for (var alert : evaluation.state().alerts()) {
+      var last = alert.announced();
+      alerts.add(
+          last == null || !firing.contains(alert)
+              ? alert
+              : alert.withAnnouncement(
+                  new Alert.Announcement(
+                      last.level(), last.severity(), last.at(), current.channelsOf(alert))));
+    }
+    return new AlertState(alerts, evaluation.state().messagedAt());
   }
 
   /// For each wanted channel, the part of a message that is routed to it.
@@ -151,7 +203,7 @@ public final class AlertEngine {
     for (var channel : current.channels()) {
       var notices =
           message.notices().stream()
-              .filter(notice -> routes.of(notice.alert().rule()).contains(channel.name()))
+              .filter(notice -> routes.includes(notice.alert().rule(), channel.name()))
               .toList();
       if (wanted.test(channel) && !notices.isEmpty()) {
         var part = new AlertNotificationBatch(message.id(), message.at(), notices);

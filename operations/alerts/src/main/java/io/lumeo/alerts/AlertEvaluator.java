@@ -437,7 +437,9 @@ public final class AlertEvaluator {
     for (var notice : notified) {
       if (notice.alert().equals(alert)) {
         return alert.withAnnouncement(
-            notice.isResolved() ? null : new Announcement(alert.level(), notice.severity(), now));
+            notice.isResolved()
+                ? null
+                : new Announcement(alert.level(), notice.severity(), now, List.of()));
       }
     }
     return alert;

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The alerting configuration: rules, silences, routes and notification intervals.
 ///
@@ -32,13 +33,15 @@ public record AlertSettings(
 
   /// Maps alert rules to channel names.
   ///
+  /// @param channels null for all channels
   /// @param byRule per-rule overrides of `channels`
-  public record Routes(List<String> channels, Map<String, List<String>> byRule) {
-    public static final Routes NONE = new Routes(List.of(), Map.of());
+  public record Routes(@Nullable List<String> channels, Map<String, List<String>> byRule) {
+    public static final Routes ALL = new Routes(null, Map.of());
 
-    /// The channels of a rule's alerts.
-    public List<String> of(String rule) {
-      return byRule.getOrDefault(rule, channels);
+    /// Whether a channel receives a rule's alerts.
+    public boolean includes(String rule, String channel) {
+      var names = byRule.containsKey(rule) ? byRule.get(rule) : channels;
+      return names == null || names.contains(channel);
     }
   }
 
@@ -65,7 +68,7 @@ public record AlertSettings(
     return new AlertSettings(
         BuiltInAlertRules.defaults(),
         List.of(),
-        Routes.NONE,
+        Routes.ALL,
         Duration.ofHours(4),
         Duration.ofMinutes(1));
   }

@@ -126,6 +126,8 @@ public final class BuiltInAlertRules {
           share(new Ratio(Metric.FILESYSTEM_AVAIL_BYTES, Metric.FILESYSTEM_SIZE_BYTES))
               .below(warning(0.10), critical(0.05))
               .remedies(inspect("df -h {mountpoint}"), DOCTOR);
+      // A failed mount never recovers by itself, so a second check would add nothing.
+      case MOUNT_FAILED -> checked(code, critical(1)).minutes(0, 0);
       case POOL_NOT_MONITORED ->
           flag(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, WARNING)
               .remedies(

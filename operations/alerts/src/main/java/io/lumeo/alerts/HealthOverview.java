@@ -1,9 +1,11 @@
 package io.lumeo.alerts;
 
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthStatus;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -59,7 +61,31 @@ public final class HealthOverview {
 
   /// The status of a volume and its file system.
   public DisplayedHealthStatus of(String system, Volume volume) {
-    return of(system, volume.uuid()).or(DisplayedHealthStatus.of(volume.health()));
+    return of(system, volume.uuid())
+        .or(DisplayedHealthStatus.of(healthOf(volume)))
+        .or(fileSystemUsage(volume));
+  }
+
+  /// The health of a volume, or else of its mount.
+  public static HealthStatus healthOf(Volume volume) {
+    var mounted = volume.fileSystem();
+    if (mounted == null || mounted.problem() == null || !volume.health().isOk()) {
+      return volume.health();
+    }
+    return new HealthStatus(
+        mounted.state() == FileSystemInfo.MountState.FAILED
+            ? HealthStatus.State.FAILED
+            : HealthStatus.State.DEGRADED,
+        mounted.problem());
+  }
+
+  private DisplayedHealthStatus fileSystemUsage(Volume volume) {
+    var mounted = volume.fileSystem();
+    return mounted == null
+            || mounted.usage() == null
+            || mounted.state() != FileSystemInfo.MountState.READ_WRITE
+        ? DisplayedHealthStatus.OK
+        : fileSystem().status(mounted.usage().ratio());
   }
 
   private DisplayedHealthStatus of(String system, String uuid) {
@@ -76,7 +102,13 @@ public final class HealthOverview {
       found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
     }
     for (var volume : inventory.volumes()) {
-      var health = volume.health();
+      var usage = fileSystemUsage(volume);
+      if (usage != DisplayedHealthStatus.OK) {
+        found.add(
+            new Condition(
+                usage, inventory.displayNameOf(volume), "its file system is nearly full"));
+      }
+      var health = healthOf(volume);
       if (!health.isOk() && !VolumeNameResolver.isTrashed(volume)) {
         found.add(
             new Condition(

@@ -123,6 +123,24 @@ class AlertEngineTest {
   }
 
   @Test
+  void aNewChannelGetsTheFiringAlertsOnce() throws IOException {
+    var chat = new RecordingChannel("chat");
+    look(List.of(up("db1"), snapshot(0.95)));
+    alerting.deliver();
+
+    setup = setup(Routes.ALL, mail, chat);
+    for (int i = 0; i < 3; i++) {
+      restart();
+      clock.advance(Duration.ofSeconds(15));
+      look(List.of(up("db1"), snapshot(0.95)));
+      alerting.deliver();
+    }
+
+    assertThat(chat.subjects()).singleElement().asString().contains("has used 95 %");
+    assertThat(mail.messages).hasSize(1);
+  }
+
+  @Test
   void aRestartRepeatsNothing() throws IOException {
     look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();

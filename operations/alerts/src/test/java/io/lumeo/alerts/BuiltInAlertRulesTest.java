@@ -250,7 +250,7 @@ class BuiltInAlertRulesTest {
             new AlertSettings(
                 List.of(),
                 List.of(),
-                AlertSettings.Routes.NONE,
+                AlertSettings.Routes.ALL,
                 Duration.ofSeconds(1),
                 Duration.ZERO))
         .hasMessageContaining("at least one minute");

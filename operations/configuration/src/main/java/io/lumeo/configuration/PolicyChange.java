@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
 /// @param keep the number of latest snapshots to keep; replaces the per-period counts
-/// @param retention counts by their keys under `retention:`, such as `daily`
+/// @param retention values by their keys under `retention:`, such as `daily`
 public record PolicyChange(
     List<VolumeSelector> volumes,
     @Nullable String schedule,
     @Nullable String zone,
     @Nullable String title,
     @Nullable Integer keep,
-    Map<String, Integer> retention,
+    Map<String, Object> retention,
     @Nullable Boolean paused) {
 
   public static PolicyChange pause(boolean paused) {

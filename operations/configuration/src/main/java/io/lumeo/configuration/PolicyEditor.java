@@ -6,14 +6,11 @@ import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.RetentionConfigSection;
 import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigSourceFile;
-import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.naming.VolumeNameResolver;
 import java.time.ZoneId;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +19,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Adds, updates and removes policies in the configuration files. A policy is edited in the file
@@ -32,9 +28,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param configuration the parsed form of `sources`
 public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configuration) {
-  private static final String FILE = "conf.d/policies.yaml";
-  private static final String HEADER = "# Written by the command line and the console.\npolicies:";
-  private static final List<Object> POLICIES = List.of("policies");
   private static final Map<String, Integer> DEFAULT_KEEP_COUNTS =
       Map.of("@hourly", 24, "@daily", 7, "@weekly", 4);
 
@@ -117,7 +110,8 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     policy.put("id", id);
     policy.putAll(settings(requested));
     var keep =
-        requested.keep() == null && requested.retention().isEmpty()
+        requested.keep() == null
+                && requested.retention().keySet().stream().allMatch("deletedVolumes"::equals)
             ? DEFAULT_KEEP_COUNTS.get(schedule)
             : requested.keep();
     var defaults =
@@ -127,7 +121,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
-    return append(policy);
+    return policies().add(policy);
   }
 
   /// Adds the policy of a migration. It keeps few snapshots, since only the latest matters.
@@ -160,16 +154,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     policy.put("retention", retention);
     policy.put("copies", List.of(copies));
     policy.put("migration", migration.keys());
-    return append(policy);
-  }
-
-  private List<ConfigSourceFile> append(Map<String, Object> policy) throws StorageSystemException {
-    var file = sources.stream().filter(source -> source.file().equals(FILE)).findFirst();
-    if (file.isPresent()) {
-      return with(new YamlEditor(file.get()).append(POLICIES, policy).source());
-    }
-    var lines = String.join("\n    ", YamlEditor.entries(policy));
-    return with(new ConfigSourceFile(FILE, HEADER + "\n  - " + lines + "\n"));
+    return policies().add(policy);
   }
 
   /// Updates a policy.
@@ -186,17 +171,9 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
           "policy '%s' is a migration; its volume cannot be changed".formatted(id));
     }
     var retention = retention(requested.keep(), requested, policy.retention());
-    var location = locate(id);
-    var file = location.file();
-    for (var entry : settings(requested).entrySet()) {
-      file = file.set(List.of("policies", location.index(), entry.getKey()), entry.getValue());
-    }
-    for (var entry : retention.entrySet()) {
-      file =
-          file.set(
-              List.of("policies", location.index(), "retention", entry.getKey()), entry.getValue());
-    }
-    return with(file.source());
+    var keys = settings(requested);
+    retention.forEach((key, value) -> keys.put("retention." + key, value));
+    return policies().set(id, keys);
   }
 
   /// The files without a policy. Its snapshots are not touched.
@@ -216,11 +193,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
   /// @throws StorageSystemException if the policy does not exist, or its file cannot be edited
   ///   safely
   public List<ConfigSourceFile> forceRemove(String id) throws StorageSystemException {
-    var location = locate(configuration.policy(id).id());
-    var file = location.file().remove(POLICIES, location.index()).source();
-    boolean isEmpty =
-        file.file().equals(FILE) && file.text().replaceAll("\\s+\\[]\\s*$", "").equals(HEADER);
-    return with(file).stream().filter(source -> !(isEmpty && source.equals(file))).toList();
+    return policies().remove(configuration.policy(id).id());
   }
 
   private Optional<PolicySettings> find(String id) {
@@ -262,33 +235,7 @@ public record PolicyEditor(List<ConfigSourceFile> sources, Configuration configu
     return keys;
   }
 
-  private record Location(YamlEditor file, int index) {}
-
-  private Location locate(String id) throws StorageSystemException.NotFound {
-    for (var source : sources) {
-      var file = new YamlEditor(source);
-      if (file.get(POLICIES).orElse(null) instanceof List<?> policies) {
-        for (int i = 0; i < policies.size(); i++) {
-          if (policies.get(i) instanceof Map<?, ?> policy && id.equals(policy.get("id"))) {
-            return new Location(file, i);
-          }
-        }
-      }
-    }
-    throw new StorageSystemException.NotFound(
-        "no configuration file defines policy '%s'".formatted(id));
-  }
-
-  /// Returns the files in read order, with this one added or replaced.
-  private List<ConfigSourceFile> with(ConfigSourceFile file) {
-    var all = new ArrayList<>(sources);
-    all.replaceAll(source -> source.file().equals(file.file()) ? file : source);
-    if (!all.contains(file)) {
-      all.add(file);
-    }
-    return Stream.concat(
-            Stream.of(all.getFirst()),
-            all.stream().skip(1).sorted(Comparator.comparing(ConfigSourceFile::file)))
-        .toList();
+  private ConfigListEditor policies() {
+    return new ConfigListEditor(sources, "policies", "id");
   }
 }

@@ -687,7 +687,7 @@ class ConfigurationReaderTest {
             "10: policies[p].volumes: expected a list ('- …' lines or [ … ]) but found a mapping",
             "11: policies[p].schedule: expected a schedule such as '15 3 * * *' or '@daily' but found a list",
             "12: policies[p].retention: expected a mapping (hourly, daily, weekly, monthly, quarterly,"
-                + " yearly, last, within, minKeep, limit, clockLimit, keep) but found the number"
+                + " yearly, last, within, deletedVolumes, minKeep, limit, clockLimit, keep) but found the number"
                 + " 7",
             "13: policies[p].title: expected a single line of text but found true",
             "14: policies[p].minimumFree.amount: 1.5 has no unit; expected a size such as"

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,6 +37,18 @@ public final class RetentionPlanner {
       RetentionPolicy policy,
       Instant now,
       Duration clockJump) {
+    return plan(snapshots, policy, now, clockJump, Set.of());
+  }
+
+  /// Applies the rules, including [the one for deleted volumes][RetentionPolicy#deletedVolumes].
+  ///
+  /// @param deleted the uuids of the volumes that no longer exist
+  public static RetentionPlan plan(
+      Collection<RetentionCandidate> snapshots,
+      RetentionPolicy policy,
+      Instant now,
+      Duration clockJump,
+      Set<String> deleted) {
     var volumes = new TreeMap<String, List<RetentionCandidate>>();
     for (var snapshot : snapshots) {
       volumes.computeIfAbsent(snapshot.volume(), volume -> new ArrayList<>()).add(snapshot);
@@ -43,7 +56,7 @@ public final class RetentionPlanner {
     var verdicts = new ArrayList<Verdict>();
     var warnings = new ArrayList<String>();
     for (var ofVolume : volumes.values()) {
-      new VolumePass(policy, now, clockJump.abs(), ofVolume).evaluate(verdicts, warnings);
+      new VolumePass(policy, now, clockJump.abs(), ofVolume).evaluate(deleted, verdicts, warnings);
     }
     return new RetentionPlan(verdicts, warnings);
   }
@@ -128,12 +141,13 @@ public final class RetentionPlanner {
       this.snapshots = snapshots.stream().sorted(NEWEST_FIRST).toList();
     }
 
-    void evaluate(List<Verdict> verdicts, List<String> warnings) {
+    void evaluate(Set<String> deleted, List<Verdict> verdicts, List<String> warnings) {
       for (var snapshot : snapshots) {
         keepUnmanaged(snapshot, warnings);
         keepInUse(snapshot);
       }
       chooseCandidates();
+      expireOfDeletedVolume(deleted);
       keepLast();
       keepWithin();
       policy.buckets().forEach(this::keepBuckets);
@@ -194,6 +208,21 @@ public final class RetentionPlanner {
         } else if (snapshot.is(RetentionCandidate.State.INVALID)) {
           drop(snapshot, "its store overflowed and it is unreadable");
         }
+      }
+    }
+
+    /// A deleted volume gets no new snapshots, so the counting rules would keep its last ones for
+    /// ever.
+    private void expireOfDeletedVolume(Set<String> deleted) {
+      var maxAge = policy.deletedVolumes();
+      if (maxAge == null || !deleted.contains(snapshots.getFirst().volume())) {
+        return;
+      }
+      while (!candidates.isEmpty()
+          && candidates.getLast().time().toInstant().plus(maxAge).isBefore(now)) {
+        drop(
+            candidates.removeLast().snapshot(),
+            "its volume was deleted, and it is older than " + HumanFormat.duration(maxAge));
       }
     }
 
@@ -308,8 +337,8 @@ public final class RetentionPlanner {
       }
       if (spared > 0) {
         warnings.add(
-            "%s: deletion of %d snapshots is suspended until the time is confirmed"
-                .formatted(moved, spared));
+            "%s: deletion of %s is suspended until the time is confirmed"
+                .formatted(moved, HumanFormat.count(spared, "snapshot")));
       }
     }
 

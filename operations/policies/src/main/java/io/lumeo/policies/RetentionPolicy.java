@@ -1,10 +1,13 @@
 package io.lumeo.policies;
 
+import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param minimum the number of snapshots that deletion always leaves, at least 1
 /// @param clockLimit a larger clock jump suspends deletion
 /// @param limit the snapshot count at which creation stops, because deletion is evidently failing
+/// @param deletedVolumes the age at which the snapshots of a deleted volume expire, despite the
+///   other rules; null for never
 public record RetentionPolicy(
     String id,
     ZoneId zone,
@@ -29,7 +34,8 @@ public record RetentionPolicy(
     @Nullable Duration within,
     int minimum,
     Duration clockLimit,
-    int limit) {
+    int limit,
+    @Nullable Duration deletedVolumes) {
 
   /// The upper bound of every count.
   public static final int MAX_KEPT = 100_000;
@@ -69,6 +75,38 @@ public record RetentionPolicy(
     }
   }
 
+  /// Rules that treat deleted volumes like any other.
+  public RetentionPolicy(
+      String id,
+      ZoneId zone,
+      Map<RetentionCalendarPeriod, Integer> buckets,
+      Pick pick,
+      int last,
+      @Nullable Duration within,
+      int minimum,
+      Duration clockLimit,
+      int limit) {
+    this(id, zone, buckets, pick, last, within, minimum, clockLimit, limit, null);
+  }
+
+  /// The rules as text: `7 daily`, `the last 3`, `never fewer than 2`.
+  public List<String> describe() {
+    var rules = new ArrayList<String>();
+    buckets.forEach((bucket, count) -> rules.add(count + " " + bucket.configKey()));
+    if (last > 0) {
+      rules.add("the last " + last);
+    }
+    if (within != null) {
+      rules.add("all younger than " + HumanFormat.duration(within));
+    }
+    rules.add("never fewer than " + minimum);
+    if (deletedVolumes != null) {
+      rules.add(
+          "none older than %s of a deleted volume".formatted(HumanFormat.duration(deletedVolumes)));
+    }
+    return rules;
+  }
+
   private static Map<RetentionCalendarPeriod, Integer> sorted(
       Map<RetentionCalendarPeriod, Integer> buckets) {
     var sorted = new EnumMap<RetentionCalendarPeriod, Integer>(RetentionCalendarPeriod.class);
@@ -102,31 +140,37 @@ public record RetentionPolicy(
 
   /// Returns a copy with another time zone.
   public RetentionPolicy withZone(ZoneId zone) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 
   /// Returns a copy that keeps the newest or the oldest snapshot of each period.
   public RetentionPolicy withPick(Pick pick) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 
   /// Returns a copy that also keeps the newest `last` snapshots.
   public RetentionPolicy withLast(int last) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 
   /// Returns a copy that also keeps snapshots younger than `within`.
   public RetentionPolicy withWithin(Duration within) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 
   /// Returns a copy that keeps at least `minimum` snapshots.
   public RetentionPolicy withMinimum(int minimum) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 
   /// Returns a copy with another snapshot limit.
   public RetentionPolicy withLimit(int limit) {
-    return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, limit);
+    return new RetentionPolicy(
+        id, zone, buckets, pick, last, within, minimum, clockLimit, limit, deletedVolumes);
   }
 }

@@ -29,7 +29,8 @@ public final class SnapshotAdmissionChecker {
   public static AdmissionDecision checkThin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "cannot create a snapshot in pool %s: %s".formatted(pool.name(), pool.health().reason()),
+          "cannot create a snapshot in %s: %s"
+              .formatted(HumanFormat.pool(pool.name()), pool.health().reason()),
           List.of("set the pool to read-write first"));
     }
     var limits = pool.traits().snapshotLimits();
@@ -51,9 +52,9 @@ public final class SnapshotAdmissionChecker {
     var needed = Math.min(limits.metadataFreeBytes(), share);
     if (metadata.freeBytes() < needed) {
       return new Refused(
-          "pool %s has %s of metadata free, but %s requires %s to create a snapshot"
+          "%s has %s of metadata free, but %s requires %s to create a snapshot"
               .formatted(
-                  pool.name(),
+                  HumanFormat.pool(pool.name()),
                   HumanFormat.approximateBytes(metadata.freeBytes()),
                   limits.enforcer(),
                   HumanFormat.approximateBytes(needed)),
@@ -87,10 +88,10 @@ public final class SnapshotAdmissionChecker {
   private static Refused overThreshold(
       String resource, Pool pool, SpaceUsage usage, int threshold, String enforcer) {
     return new Refused(
-        ("pool %s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
+        ("%s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
                 + " rejects new snapshots")
             .formatted(
-                pool.name(),
+                HumanFormat.pool(pool.name()),
                 resource,
                 HumanFormat.percent(usage.ratio()),
                 threshold,

@@ -152,6 +152,16 @@ public interface ServiceContext {
     requester().warn(message);
   }
 
+  /// Warns that something needs an agent, unless one is running.
+  ///
+  /// @param work such as `alerts are sent`
+  /// @throws IOException if the state database is inaccessible
+  default void warnIfNoAgent(Configuration configuration, String work) throws IOException {
+    if (!hasAgent(configuration)) {
+      warn("no server or agent is running; %s only while one runs".formatted(work));
+    }
+  }
+
   default CloseableProgressMonitor progress(ProgressActivity activity) {
     return requester().progress(activity);
   }

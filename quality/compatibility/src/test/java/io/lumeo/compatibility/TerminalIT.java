@@ -58,7 +58,7 @@ class TerminalIT {
     var output = onATerminal("pool", "check").expectSuccess().stdout();
     assertThat(output)
         .containsPattern("\\rchecking \\[[# ]{30}\\] {1,3}\\d{1,3} %")
-        .containsPattern("\\r\\u001b\\[K[^\\r]*clean: 1 devices, ")
+        .containsPattern("\\r\\u001b\\[K[^\\r]*clean: 1 device, ")
         .doesNotContainPattern("clean: (?s).*checking");
   }
 
@@ -75,7 +75,7 @@ class TerminalIT {
   void noProgressBarWithoutTerminalOrWithJsonOutput() {
     var outcome = lumeo("pool", "check").expectSuccess();
     assertThat(outcome.stderr()).isEmpty();
-    assertThat(outcome.stdout()).startsWith("clean: 1 devices, ").hasLineCount(1);
+    assertThat(outcome.stdout()).startsWith("clean: 1 device, ").hasLineCount(1);
     assertThat(onATerminal("pool", "check", "--output", "json").expectSuccess().stdout())
         .doesNotContain("checking");
   }

@@ -150,7 +150,7 @@ final class ClusterStatusFormatter {
                 healing.extents(), healing.degraded(), healing.unavailable(), healing.damaged())
         + (healing.repairedReplicas() == 0
             ? ""
-            : "; %d replicas repaired".formatted(healing.repairedReplicas()))
+            : "; %s repaired".formatted(HumanFormat.count(healing.repairedReplicas(), "replica")))
         + (cluster.rebalancing() ? "; rebalancing" : "")
         + ClusterProgressPoller.activity(cluster)
         + unlessZero(cluster.repairBytesPerSecond(), "; repair is limited to %s a second");

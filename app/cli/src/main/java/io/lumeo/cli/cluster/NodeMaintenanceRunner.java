@@ -42,7 +42,9 @@ record NodeMaintenanceRunner(ClusterService cluster, WaitOptions options, Result
         (status, seen) ->
             !status.stale() && Objects.equals(seen.remainingExtents(), 0)
                 ? Optional.empty()
-                : Optional.of("%s has %d extents left".formatted(node, seen.remainingExtents())),
+                : Optional.of(
+                    "%s has %s left"
+                        .formatted(node, HumanFormat.count(seen.remainingExtents(), "extent"))),
         "%s is empty; stop it, then run: %s"
             .formatted(node, options.command("cluster", "remove", node)));
   }

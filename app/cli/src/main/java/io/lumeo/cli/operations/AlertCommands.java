@@ -4,6 +4,7 @@ import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.monitoring.AlertService;
 import io.lumeo.service.monitoring.AlertService.AlertRow;
 import io.lumeo.service.monitoring.AlertService.ChannelTestResult;
@@ -33,6 +34,7 @@ record AlertCommands(CliSession session) {
       List.of(
           Column.text("CHANNEL", ChannelTestResult::channel),
           Column.text("RESULT", ChannelTestResult::result),
+          Column.text("RECEIVES", ChannelTestResult::receives),
           Column.text("REASON", ChannelTestResult::reason));
 
   @Command(
@@ -84,7 +86,7 @@ record AlertCommands(CliSession session) {
   int unsilence(@Mixin ConfigEditOptions options, @Mixin AlertSilenceOptions which)
       throws IOException {
     var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);
-    var what = ended.count() == 1 ? "1 silence" : ended.count() + " silences";
+    var what = HumanFormat.count(ended.count(), "silence");
     return session.finish(options, "end " + what, what + " ended", ended.version());
   }
 

@@ -70,7 +70,7 @@ public final class CliCommandRegistry {
             () -> new RetentionCommands(session)),
         new SubcommandDefinition(
             "grow",
-            "Explain and run the auto-extend rules.",
+            "Set, explain and run the auto-extend rules.",
             () -> new AutoExtendCommands(session)),
         new SubcommandDefinition(
             "trim",
@@ -124,6 +124,10 @@ public final class CliCommandRegistry {
             "alerts",
             "List and silence alerts, and test notification channels.",
             () -> new AlertCommands(session)),
+        new SubcommandDefinition(
+            "channel",
+            "Add, list and remove notification channels.",
+            () -> new ChannelCommands(session)),
         new SubcommandDefinition(
             "forecast",
             "Predict when pools and volumes will be full.",

@@ -6,6 +6,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.AutoscalerConfigImporter;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationSchema;
@@ -157,8 +158,10 @@ record ConfigurationCommands(CliSession session) {
     session.console().print(ResultPrinter.sanitize(imported.yaml()));
     if (!imported.errors().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%d entries were skipped; first error: %s"
-              .formatted(imported.errors().size(), imported.errors().getFirst()));
+          "%s skipped; first error: %s"
+              .formatted(
+                  HumanFormat.count(imported.errors().size(), "entry"),
+                  imported.errors().getFirst()));
     }
   }
 }

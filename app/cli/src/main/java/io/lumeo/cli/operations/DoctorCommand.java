@@ -86,14 +86,17 @@ final class DoctorCommand implements Callable<Integer> {
     if (report.examined().size() + report.skipped().size() < 2) {
       return List.of();
     }
-    var lines = new ArrayList<>(List.of("examined: " + String.join(", ", report.examined())));
+    var lines = new ArrayList<>(List.of("checked: " + String.join(", ", report.examined())));
     for (var other : report.skipped()) {
       var arguments = new ArrayList<>(List.of("lumeo", "doctor", other));
       arguments.addAll(options.selector().hostArguments(""));
       lines.add(
-          arguments.stream()
-              .map(HumanFormat::shellQuote)
-              .collect(Collectors.joining(" ", "not examined: ", "")));
+          "to check %s too, run: %s"
+              .formatted(
+                  other.equals("local") ? "this machine's LVM" : other,
+                  arguments.stream()
+                      .map(HumanFormat::shellQuote)
+                      .collect(Collectors.joining(" "))));
     }
     return lines;
   }

@@ -83,7 +83,8 @@ record PolicyCommands(CliSession session) {
     if (volumes == null
         && settings.schedule() == null
         && settings.zone() == null
-        && settings.keep() == null) {
+        && settings.keep() == null
+        && settings.retention().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "specify a setting to change, such as --daily or --keep 48");
     }

@@ -40,6 +40,13 @@ final class PolicyOptions extends ConfigEditOptions {
               + " hourly, 7 daily or 4 weekly).")
   private @Nullable Integer keep;
 
+  @Option(
+      names = "--expire-deleted",
+      paramLabel = "AGE",
+      description =
+          "Expire the snapshots of deleted volumes at this age, such as 30d (initially never).")
+  private @Nullable String expireDeleted;
+
   PolicyChange change() throws StorageException {
     var schedules =
         Stream.of(
@@ -62,7 +69,7 @@ final class PolicyOptions extends ConfigEditOptions {
         zone,
         null,
         keep,
-        Map.of(),
+        expireDeleted == null ? Map.of() : Map.of("deletedVolumes", expireDeleted),
         null);
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.ByteSize;
 import io.lumeo.cli.CliConfigurationOptions;
 import io.lumeo.cli.CliSession;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.config.LocalConfigAndStateService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,8 +35,11 @@ record StateBackupCommands(CliSession session) {
     session
         .printer(options)
         .done(
-            "%d files backed up to %s, %s"
-                .formatted(backup.files(), file, ByteSize.format(backup.sizeBytes())),
+            "%s backed up to %s, %s"
+                .formatted(
+                    HumanFormat.count(backup.files(), "file"),
+                    file,
+                    ByteSize.format(backup.sizeBytes())),
             backup);
   }
 
@@ -59,6 +63,8 @@ record StateBackupCommands(CliSession session) {
     var done = new LocalConfigAndStateService(session.context(options, yes)).restore(file, keep);
     var aside =
         done.replacedFiles().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
-    session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);
+    session
+        .printer(options)
+        .done("%s restored%s".formatted(HumanFormat.count(done.files(), "file"), aside), done);
   }
 }

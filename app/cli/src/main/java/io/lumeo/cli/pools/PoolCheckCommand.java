@@ -2,6 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.PoolLocation;
 import io.lumeo.thin.repair.PoolMetadataCheckReport;
 import java.io.IOException;
@@ -60,7 +61,10 @@ final class PoolCheckCommand implements Callable<Integer> {
       return "marked needs-check: no damage was found, but the pool rejects writes until it"
           + " is checked with --clear-needs-check";
     }
-    return "clean: %s devices, %s data blocks and %s metadata blocks in use"
-        .formatted(report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed());
+    return "clean: %s, %s and %s metadata blocks in use"
+        .formatted(
+            HumanFormat.count(report.deviceCount(), "device"),
+            HumanFormat.count(report.dataBlocksUsed(), "data block"),
+            report.metadataBlocksUsed());
   }
 }

@@ -4,6 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ResultPrinter;
 import io.lumeo.cli.ResultPrinter.Column;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.pool.OfflinePoolService;
 import io.lumeo.thin.repair.PoolMetadataRecoveryReport;
 import io.lumeo.thin.repair.PoolMetadataRecoveryReport.DataLoss;
@@ -75,9 +76,11 @@ final class PoolRecoveryRunner {
   private int print(String verb, PoolMetadataRecoveryReport report) {
     var result = new Result(options.dryRun, report);
     var content =
-        "%d devices, %d data blocks in use, %s"
+        "%s, %s in use, %s"
             .formatted(
-                report.deviceCount(), report.dataBlocksUsed(), OfflinePoolService.losses(report));
+                HumanFormat.count(report.deviceCount(), "device"),
+                HumanFormat.count(report.dataBlocksUsed(), "data block"),
+                OfflinePoolService.losses(report));
     if (options.dryRun) {
       printer.done("would %s the metadata: %s".formatted(verb, content), result);
       return ExitCode.WOULD_CHANGE.code();

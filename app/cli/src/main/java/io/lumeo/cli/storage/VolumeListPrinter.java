@@ -61,12 +61,41 @@ final class VolumeListPrinter {
               .formatted(listed.snapshotCount(), PlanFormatter.command(arguments));
       printer.document(rows, () -> printer.line(line));
     } else {
-      printer.list(
-          rows,
-          columns(
-              Column.text("CREATED", row -> seconds(row.createdAt())),
-              Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+      var columns =
+          new ArrayList<>(
+              columns(
+                  Column.text("CREATED", row -> seconds(row.createdAt())),
+                  Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+      if (rows.stream().anyMatch(row -> !row.mountPoints().isEmpty())) {
+        columns.add(Column.number("FS USE", VolumeListPrinter::fileSystemUse));
+        columns.add(Column.text("MOUNTED ON", VolumeListPrinter::mount));
+      }
+      printer.list(rows, columns);
     }
+  }
+
+  /// Rounds up, as `df` does.
+  private static @Nullable String fileSystemUse(VolumeListRow row) {
+    var used = row.fileSystemUsedBytes();
+    var size = row.fileSystemSizeBytes();
+    return used == null || size == null || size == 0
+        ? null
+        : (int) Math.ceil(100.0 * used / size) + "%";
+  }
+
+  private static @Nullable String mount(VolumeListRow row) {
+    var paths = row.mountPoints();
+    if (paths.isEmpty()) {
+      return null;
+    }
+    return paths.getFirst()
+        + (paths.size() > 1 ? " (+%d)".formatted(paths.size() - 1) : "")
+        + switch (row.mountState()) {
+          case UNMOUNTED, READ_WRITE -> "";
+          case READ_ONLY -> " (read-only)";
+          case WAITING -> " (waiting for its server)";
+          case FAILED -> " (FAILED)";
+        };
   }
 
   void printTrash(@Nullable StorageAddress address, boolean exact)

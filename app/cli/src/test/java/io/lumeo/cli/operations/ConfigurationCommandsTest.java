@@ -69,7 +69,7 @@ class ConfigurationCommandsTest {
   void aRightConfigurationIsCounted() throws IOException {
     assertThat(lumeo.ok("config check"))
         .isEqualTo(
-            "%s is valid: 1 hosts, 1 policies, 0 growth rules, 1 channels, 0 reports\n"
+            "%s is valid: 1 host, 1 policy, 0 growth rules, 1 channel, 0 reports\npolicy 'homes' keeps: 7 daily, 4 weekly, 12 monthly, never fewer than 2\n"
                 .formatted(file));
     assertThat(lumeo.fields("config check"))
         .containsEntry("hosts", 1L)
@@ -170,8 +170,11 @@ class ConfigurationCommandsTest {
         """);
     var yaml = lumeo.ok("config import " + old);
     Files.writeString(directory.resolve("new.yaml"), yaml);
-    assertThat(lumeo.ok("config check --config " + directory.resolve("new.yaml")))
-        .contains("1 growth rules");
+    assertThat(
+            lumeo
+                .run("config", "check", "--config", directory.resolve("new.yaml").toString())
+                .out())
+        .contains("1 growth rule,");
 
     Files.writeString(old, "[{\"lv_path\": \"nowhere\"}]");
     var half = lumeo.run("config", "import", old.toString());

@@ -84,7 +84,7 @@ class DiscoveredSystemTest {
 
   @Test
   void theDoctorExaminesItFoundOrConfigured() throws IOException {
-    assertThat(lumeo.run("doctor").out()).contains("examined: local, rack");
+    assertThat(lumeo.run("doctor").out()).contains("checked: local, rack");
     fill();
     assertThat(lumeo.run("doctor").out()).contains(FULL);
     assertThat(lumeo.run("doctor", "--nagios").out()).startsWith("LUMEO CRITICAL");
@@ -102,7 +102,7 @@ class DiscoveredSystemTest {
     configure("hosts: [{name: mine, kind: rack}, {name: db, kind: lvm, ssh: db1}]");
 
     assertThat(lumeo.run("doctor").out().lines())
-        .endsWith("examined: local, mine", "not examined: lumeo doctor db");
+        .endsWith("checked: local, mine", "to check db too, run: lumeo doctor db");
   }
 
   @Test
@@ -111,7 +111,7 @@ class DiscoveredSystemTest {
     fill();
 
     assertThat(lumeo.ok("pool list")).contains("far:upper", "rack:upper");
-    assertThat(lumeo.run("doctor").out()).contains(FULL, "examined: local, far, rack");
+    assertThat(lumeo.run("doctor").out()).contains(FULL, "checked: local, far, rack");
 
     configure("hosts: [{name: mine, kind: rack}]");
     assertThat(lumeo.ok("pool list")).contains("mine:upper").doesNotContain("rack:");
@@ -126,7 +126,8 @@ class DiscoveredSystemTest {
     host.inject(SimulatedHost.InjectedFault.UNREACHABLE, 0);
     var outcome = lumeo.run("doctor");
 
-    assertThat(outcome.out()).contains(FULL, "not examined: lumeo doctor local");
+    assertThat(outcome.out())
+        .contains(FULL, "to check this machine's LVM too, run: lumeo doctor local");
     assertThat(outcome.exitCode()).isEqualTo(15);
   }
 

@@ -492,7 +492,7 @@ class OperationsCommandsTest {
     assertThat(unknown.exitCode()).isEqualTo(14);
     host.find("home-snap").orElseThrow().with("ext4", "");
     assertThat(lumeo.ok("snapshot verify vg/home-snap"))
-        .containsPattern("here +vg/home@home-snap +done +.*can be read: \\d+ checks passed");
+        .containsPattern("here +vg/home@home-snap +done +.*can be read: \\d+ checks? passed");
     assertThat(verbs())
         .containsExactly(
             "begin.snapshot.verify done",

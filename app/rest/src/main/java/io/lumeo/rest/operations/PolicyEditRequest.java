@@ -40,7 +40,7 @@ public record PolicyEditRequest(
   }
 
   PolicyChange change() {
-    var counts = new LinkedHashMap<String, Integer>();
+    var counts = new LinkedHashMap<String, Object>();
     if (retention != null) {
       JsonRecordMapper.fields(retention)
           .forEach((key, value) -> {
@@ -48,6 +48,9 @@ public record PolicyEditRequest(
               counts.put(key, count);
             }
           });
+    }
+    if (counts.remove("deletedVolumeDays") instanceof Integer days) {
+      counts.put("deletedVolumes", days == 0 ? "never" : days + "d");
     }
     return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused);
   }

@@ -118,7 +118,10 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
             rules.count(RetentionCalendarPeriod.QUARTER),
             rules.count(RetentionCalendarPeriod.YEAR),
             rules.last(),
-            rules.minimum()),
+            rules.minimum(),
+            rules.deletedVolumes() == null
+                ? 0
+                : (int) rules.deletedVolumes().plusDays(1).minusNanos(1).toDays()),
         settings.volumes().stream().map(VolumeSelector::toString).toList(),
         selected(resolved),
         status.lastRun(),
@@ -313,6 +316,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
   public record GrowthView(
       String system,
       String object,
+      String uuid,
       String target,
       String rule,
       long usedBytes,
@@ -335,6 +339,7 @@ record PolicyEndpoints(AgentFacade managed, StorageSystemRegistry systems)
     return new GrowthView(
         explained.host(),
         item.name(),
+        item.uuid(),
         JsonRecordMapper.enumName(item.facts().target()),
         item.settings().name(),
         item.facts().usage().usedBytes(),

@@ -34,6 +34,8 @@ public record PolicyView(
       String system, String target, @Nullable String pool, @Nullable Instant upTo) {}
 
   /// The number of snapshots that each rule keeps; 0 disables a rule.
+  ///
+  /// @param deletedVolumeDays the age at which the snapshots of deleted volumes expire, rounded up
   public record RetentionView(
       @Nullable Integer hourly,
       @Nullable Integer daily,
@@ -42,5 +44,6 @@ public record PolicyView(
       @Nullable Integer quarterly,
       @Nullable Integer yearly,
       @Nullable Integer last,
-      @Nullable Integer minKeep) {}
+      @Nullable Integer minKeep,
+      @Nullable Integer deletedVolumeDays) {}
 }

@@ -46,6 +46,8 @@ public final class RestEndpointRegistry {
         new PolicyChangeEndpoints(systems, policies),
         new MigrationEndpoints(managed, systems),
         new AlertEndpoints(monitoring, systems),
+        new ChannelEndpoints(systems),
+        new GrowthRuleEndpoints(systems),
         new AuditAndReportEndpoints(monitoring),
         new ConfigurationEndpoints(systems));
   }

@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
 /// @param mountPoint null if it is not mounted
+/// @param mountProblem why the mount is waiting or has failed, or null
 /// @param isUnlocked null if it is not encrypted
 public record VolumeView(
     String system,
@@ -87,6 +88,9 @@ public record VolumeView(
     @Nullable Instant backedUpAt,
     @Nullable String fileSystem,
     @Nullable String mountPoint,
+    List<String> mountPoints,
+    FileSystemInfo.MountState mountState,
+    @Nullable String mountProblem,
     @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
     @Nullable Boolean isUnlocked) {
@@ -169,6 +173,9 @@ public record VolumeView(
         VolumeTags.lastBackupIn(volume.tags()).orElse(null),
         fileSystem == null ? null : fileSystem.type(),
         fileSystem == null ? null : fileSystem.mountPoint(),
+        fileSystem == null ? List.of() : fileSystem.mountPoints(),
+        fileSystem == null ? FileSystemInfo.MountState.UNMOUNTED : fileSystem.state(),
+        fileSystem == null ? null : fileSystem.problem(),
         size(mounted),
         used(mounted),
         isUnlocked(fileSystem));

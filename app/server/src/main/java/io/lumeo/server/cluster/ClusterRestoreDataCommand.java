@@ -7,6 +7,7 @@ import io.lumeo.cluster.backup.ClusterBackupLocation;
 import io.lumeo.cluster.node.DatanodeRestorer;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.PeerIdentity;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,8 +60,12 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
       result = DatanodeRestorer.run(place.openData(), node, all, bar);
     }
     console.print(
-        "restored %d replicas to %s from %s (%d already present); start the datanode\n"
-            .formatted(result.restored(), node.id(), result.backup(), result.kept()));
+        "restored %s to %s from %s (%d already present); start the datanode\n"
+            .formatted(
+                HumanFormat.count(result.restored(), "replica"),
+                node.id(),
+                result.backup(),
+                result.kept()));
     return ExitCode.OK.code();
   }
 }

@@ -51,6 +51,16 @@ public final class HumanFormat {
     return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
   }
 
+  /// A number with a regular noun: `1 host`, `2 policies`.
+  public static String count(long count, String noun) {
+    return count + " " + (count == 1 ? noun : noun.replaceFirst("(?<=[^aeiou])y$", "ie") + "s");
+  }
+
+  /// A pool in a sentence: `pool vg0/thin`, or `the pool` for the default name.
+  public static String pool(String name) {
+    return name.equals("pool") ? "the pool" : "pool " + name;
+  }
+
   /// A ratio of 0 to 1 → `81.3 %`.
   public static String percent(double ratio) {
     return number(ratio * 100) + " %";

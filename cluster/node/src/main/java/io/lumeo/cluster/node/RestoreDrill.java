@@ -83,8 +83,10 @@ public final class RestoreDrill {
     DiskRollbackCounter.reset(
         ((NodeConfiguration.DatanodeConfig) datanode.role()).disks().getFirst().directory());
     completeStep(
-        "verified the checksums and restored %d extents (%s)"
-            .formatted(restored.restored(), HumanFormat.approximateBytes(backup.sizeBytes())));
+        "verified the checksums and restored %s (%s)"
+            .formatted(
+                HumanFormat.count(restored.restored(), "extent"),
+                HumanFormat.approximateBytes(backup.sizeBytes())));
     try (var admin = ClusterAdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
       var checks = new RestoreDrillVerifier(backup, saved.state(), admin, progress);
@@ -96,7 +98,9 @@ public final class RestoreDrill {
         completeStep(
             "restored the master from the state of the cluster at "
                 + saved.description().takenAt());
-        completeStep("read %d files and verified their checksums".formatted(checks.verifyFiles()));
+        completeStep(
+            "read %s and verified their checksums"
+                .formatted(HumanFormat.count(checks.verifyFiles(), "file")));
         try (var _ = start("gateway-1")) {
           int count = checks.readVolumes(requireNonNull(layout.nbdSockets().get("gateway-1")));
           completeStep(

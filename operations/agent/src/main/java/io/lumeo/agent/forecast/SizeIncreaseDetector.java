@@ -49,7 +49,13 @@ public final class SizeIncreaseDetector {
 
   private void compare(Pool pool, String resource, long fromBytes, long toBytes) {
     if (hasGrown(fromBytes, toBytes)) {
-      var subject = "The %s of %s %s".formatted(resource, pool.traits().term(), now.nameOf(pool));
+      var subject =
+          "The %s of %s"
+              .formatted(
+                  resource,
+                  now.nameOf(pool).equals("pool")
+                      ? "the " + pool.traits().term()
+                      : pool.traits().term() + " " + now.nameOf(pool));
       add(
           subject,
           StorageMetrics.with(StorageMetrics.labels(now, pool), "resource", resource),

@@ -3,6 +3,7 @@ package io.lumeo.agent.forecast;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.MetricUnit;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.forecasts.WhatIfForecast;
@@ -32,7 +33,10 @@ public record WhatIfScenarioEvaluator(
               (double) -size);
       case WhatIfScenario.DeleteOldest(var count) -> {
         var deleted = spare().oldest(pool, count);
-        yield without("deleting the oldest %d snapshots".formatted(deleted.size()), pool, deleted);
+        yield without(
+            "deleting the oldest %s".formatted(HumanFormat.count(deleted.size(), "snapshot")),
+            pool,
+            deleted);
       }
       case WhatIfScenario.Keep keep -> {
         var deleted = deletedBy(keep);

@@ -5,7 +5,9 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
+import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.alerts.DisplayedHealthStatus;
+import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
 import io.lumeo.configuration.Configuration;
@@ -15,7 +17,6 @@ import io.lumeo.reports.doctor.HealthChecker;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.HealthCheckResult;
 import io.lumeo.storage.health.HealthStatus;
 import java.time.Duration;
@@ -100,7 +101,7 @@ final class HealthCheckJob implements PeriodicJob {
     var now =
         Stream.concat(
                 inventory.pools().stream().map(Pool::health),
-                inventory.volumes().stream().map(Volume::health))
+                inventory.volumes().stream().map(HealthOverview::healthOf))
             .filter(health -> DisplayedHealthStatus.of(health) != DisplayedHealthStatus.OK)
             .toList();
     return !now.equals(Objects.requireNonNullElse(unhealthy.put(host.host(), now), List.of()));
@@ -136,7 +137,13 @@ final class HealthCheckJob implements PeriodicJob {
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();
     var extended = extended(inventory);
-    var checks = HealthChecker.withCommonChecks(diagnosis, host.advisor(inventory, current));
+    var ineffective =
+        IneffectiveSetting.in(current, List.of(inventory)).stream()
+            .filter(IneffectiveSetting::isPermanent)
+            .toList();
+    var checks =
+        HealthChecker.withCommonChecks(
+            IneffectiveSetting.addTo(diagnosis, ineffective), host.advisor(inventory, current));
     var uncured =
         checks.problems().stream()
             .filter(problem ->

@@ -32,6 +32,9 @@ final class HostMonitor {
   /// Slightly longer than the window of the burst and performance rules.
   static final Duration WINDOW = Duration.ofMinutes(12);
 
+  /// A file system's fill rate comes from three samples, which must span more than a short copy.
+  private static final Duration FILE_SYSTEM_SPACING = Duration.ofMinutes(1);
+
   private final DiskCounterSource disks;
   private final Map<SeriesKey, Deque<TimeSeriesSample>> used = new HashMap<>();
   private final Map<String, Deque<DiskLoadSample>> loads = new HashMap<>();
@@ -142,7 +145,8 @@ final class HostMonitor {
         var samples = used.computeIfAbsent(capacity.series(), _ -> new ArrayDeque<>());
         if (capacity.resource() != CapacityKind.FILE_SYSTEM) {
           samples.add(new TimeSeriesSample(now, value));
-        } else if (samples.isEmpty() || samples.getLast().at().isBefore(inventoryAt)) {
+        } else if (samples.isEmpty()
+            || !samples.getLast().at().plus(FILE_SYSTEM_SPACING).isAfter(inventoryAt)) {
           samples.add(new TimeSeriesSample(inventoryAt, value));
         }
       }

@@ -9,6 +9,7 @@ import io.lumeo.policies.AutoExtendTargetKind;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.SizeOrPercent;
 import io.lumeo.policies.SnapshotAdmissionChecker;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.RaidLayout;
@@ -126,8 +127,12 @@ public record AutoExtendCandidate(
             headroom.copies(),
             headroom.spareMetadataBytes(),
             spares);
+    // A burst can fill a file system before its rate is known, so the cool-down ends once half of
+    // the space above the threshold is used.
+    boolean isUrgent =
+        growsFileSystem() && facts.usage().ratio() >= (100 + rule.thresholdPercent()) / 200.0;
     return new AutoExtendCandidate(
-        settings, rule, uuid, group, with(facts.usage(), wider, lastGrownAt));
+        settings, rule, uuid, group, with(facts.usage(), wider, isUrgent ? null : lastGrownAt));
   }
 
   private AutoExtendInputs with(
@@ -231,7 +236,12 @@ public record AutoExtendCandidate(
                       ? target instanceof GrowthSettings.SnapshotStoreTarget
                       : isFor(target, volume));
       var fileSystem = volume.fileSystem();
-      var usage = isStore ? volume.data() : fileSystem == null ? null : fileSystem.usage();
+      var usage =
+          isStore
+              ? volume.data()
+              : fileSystem == null || fileSystem.state() != FileSystemInfo.MountState.READ_WRITE
+                  ? null
+                  : fileSystem.usage();
       var pool = inventory.pool(volume.pool()).orElse(null);
       if (settings == null || usage == null || pool == null) {
         return Stream.of();
@@ -271,11 +281,10 @@ public record AutoExtendCandidate(
       return target instanceof GrowthSettings.VolumeTarget volumes
           && (volumes.mountPoint().isEmpty()
               || (volume.fileSystem() != null
-                  && volumes
-                      .mountPoint()
-                      .get()
-                      .toString()
-                      .equals(volume.fileSystem().mountPoint())));
+                  && volume
+                      .fileSystem()
+                      .mountPoints()
+                      .contains(volumes.mountPoint().get().toString())));
     }
 
     private @Nullable Long fillRate(String uuid, AutoExtendTargetKind target) {

@@ -77,9 +77,9 @@ record BackupMaintenance(
               .map(VerificationReport.DamagedObject::describe)
               .collect(Collectors.joining("; ")));
     }
-    return "verified %d backups and read part %d of %d, %s"
+    return "verified %s and read part %d of %d, %s"
         .formatted(
-            report.verified(),
+            HumanFormat.count(report.verified(), "backup"),
             sample.part(),
             sample.parts(),
             HumanFormat.bytes(report.readBytes()));

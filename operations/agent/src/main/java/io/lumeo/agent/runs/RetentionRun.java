@@ -13,6 +13,7 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.PlanOutcome;
 import java.io.IOException;
@@ -52,7 +53,30 @@ public final class RetentionRun {
       Instant now,
       Duration clockMoved) {
     return RetentionPlanner.plan(
-        VolumeSelection.snapshots(inventory, inspected), policy.retention(), now, clockMoved);
+        VolumeSelection.snapshots(inventory, inspected),
+        policy.retention(),
+        now,
+        clockMoved,
+        deletedVolumes(policy, inventory, now));
+  }
+
+  /// The volumes that only their snapshots remember. One in the trash counts once it has expired
+  /// there, since on some systems its snapshots prevent the purge.
+  private static Set<String> deletedVolumes(
+      ResolvedPolicy policy, Inventory inventory, Instant now) {
+    if (policy.retention().deletedVolumes() == null || inventory.isStale()) {
+      return Set.of();
+    }
+    var existing =
+        inventory.volumes().stream()
+            .filter(it -> VolumeTags.trashedUntilIn(it.tags()).filter(now::isAfter).isEmpty())
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
+    return VolumeSelection.snapshotVolumes(inventory)
+        .filter(snapshot -> snapshot.origin() == null || !existing.contains(snapshot.origin()))
+        .map(snapshot -> VolumeSelection.facts(snapshot).volume())
+        .filter(uuid -> !uuid.isEmpty() && !existing.contains(uuid))
+        .collect(Collectors.toSet());
   }
 
   /// Snapshots orphaned by removed policies, by policy id; no retention deletes them. Held ones are
@@ -128,7 +152,12 @@ public final class RetentionRun {
       }
     }
     var plan =
-        RetentionPlanner.plan(snapshots, policy.retention(), now, context.clockMoved().get());
+        RetentionPlanner.plan(
+            snapshots,
+            policy.retention(),
+            now,
+            context.clockMoved().get(),
+            deletedVolumes(policy, inventory, now));
     var report = new JobRunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {

@@ -2,6 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.JobRunContext;
 import io.lumeo.alerts.MetricUnit;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.AdmissionDecision;
 import io.lumeo.policies.MinFreeSpaceRule;
@@ -132,7 +133,7 @@ sealed interface SnapshotCreationDecision {
                   policy.retention(),
                   context.now())
               instanceof AdmissionDecision.Refused(var reason, _)
-          ? "in pool %s %s".formatted(pool.name(), reason)
+          ? "in %s %s".formatted(HumanFormat.pool(pool.name()), reason)
           : null;
     }
 

@@ -252,9 +252,9 @@ public final class SnapshotVerificationRun {
         int passed = inspection.checksWith(Verdict.PASSED).size();
         var effect =
             unchecked.isEmpty()
-                ? "%s can be read: %d checks passed".formatted(name, passed)
-                : "%s is verified in part: %d checks passed; not verifiable: %s"
-                    .formatted(name, passed, unchecked);
+                ? "%s can be read: %s passed".formatted(name, HumanFormat.count(passed, "check"))
+                : "%s is verified in part: %s passed; not verifiable: %s"
+                    .formatted(name, HumanFormat.count(passed, "check"), unchecked);
         yield new JobActionResult.Done(PlanOutcome.Result.DONE, effect);
       }
     };

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AlertSettingsResolverTest {
@@ -161,8 +162,10 @@ class AlertSettingsResolverTest {
               rules: {pool-failed: {channels: [pager]}}
             """);
     var routes = configuration.alerts().routes();
-    assertThat(routes.of("PoolDataFull")).containsExactly("team");
-    assertThat(routes.of("PoolFailed")).containsExactly("pager");
+    assertThat(Stream.of("team", "pager").filter(it -> routes.includes("PoolDataFull", it)))
+        .containsExactly("team");
+    assertThat(Stream.of("team", "pager").filter(it -> routes.includes("PoolFailed", it)))
+        .containsExactly("pager");
   }
 
   @Test

@@ -122,7 +122,7 @@ class ReportSchedulerTest {
 
   @Test
   void failedDeliveryIsRetriedThenDropped() throws IOException, InterruptedException {
-    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY)) {
+    try (var station = station(MonitoringHarness.CHANNEL + WEEKLY + "alerts: {channels: []}\n")) {
       station.poll();
       station.programEnds = 1;
       station.now = Instant.parse("2026-03-02T07:00:00Z");

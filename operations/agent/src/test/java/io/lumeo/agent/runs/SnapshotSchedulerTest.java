@@ -28,6 +28,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageCapability;
 import io.lumeo.storage.StorageSystemException;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.VolumeNameResolver;
 import io.lumeo.storage.naming.VolumeTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Plan;
@@ -49,6 +50,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -1609,5 +1611,40 @@ class SnapshotSchedulerTest {
         .isInstanceOf(StorageSystemException.Unreachable.class);
     assertThat(place.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);
+  }
+
+  @Test
+  void snapshotsOfDeletedVolumesExpireUnlessTheTrashAHoldOrTheClockObjects() throws Exception {
+    var pool = system.inventory().volume(home).orElseThrow().pool();
+    system.apply(
+        system.plan(
+            new Change.CreateVolume(
+                pool, "claim", GIB, new TreeSet<>(), null, null, null, new TreeMap<>())),
+        ProgressMonitor.none());
+    var claim = new VolumeNameResolver(system.inventory()).volume("claim").uuid();
+    var terms =
+        policies(
+            "  - {id: p, volumes: [{name: claim}], schedule: 0 1 * * *, retention: {deletedVolumes: 10d}}");
+    runNightly(protection(), terms, 4);
+    var held = snapshots().getFirst();
+    system.apply(
+        system.plan(
+            new Change.SetTags(
+                held.uuid(), new TreeSet<>(Set.of(VolumeTags.hold("audit"))), new TreeSet<>())),
+        ProgressMonitor.none());
+    system.apply(system.plan(new Change.Trash(claim, Duration.ofDays(30))), ProgressMonitor.none());
+
+    at("2026-03-25T00:00:00Z");
+    protection().round(terms);
+    assertThat(names()).as("the volume can still be restored").hasSize(3);
+
+    at("2026-05-01T00:00:00Z");
+    clockMoved = Duration.ofDays(30);
+    protection().round(terms);
+    assertThat(names()).as("the clock has jumped").hasSize(3);
+
+    clockMoved = Duration.ZERO;
+    protection().round(terms);
+    assertThat(names()).containsExactly(held.name());
   }
 }

@@ -76,7 +76,10 @@ public final class AlertsConfigSection {
   public static final ConfigSection<AlertSettings> SECTION =
       new ConfigSection<>(
               "alerts", "Alert rules, routing and silences", AlertsConfigSection::settings)
-          .list("channels", CHANNEL, "the names of the channels that receive alerts")
+          .optional(
+              "channels",
+              ConfigListType.of(CHANNEL),
+              "the names of the channels that receive alerts (default: all)")
           .withDefault(
               "repeat",
               ConfigScalarTypes.duration("1m", "365d"),
@@ -100,7 +103,9 @@ public final class AlertsConfigSection {
     return new AlertSettings(
         table.rules(),
         silences,
-        new AlertSettings.Routes(values.list("channels", String.class), table.channels()),
+        new AlertSettings.Routes(
+            values.has("channels") ? values.list("channels", String.class) : null,
+            table.channels()),
         values.get("repeat", Duration.class),
         AlertSettings.defaults().groupFor());
   }

@@ -116,6 +116,7 @@ public record PolicySettings(
           .computed("backups", BackupSettings::of)
           .withCheck(SnapshotCopySettings::check)
           .withCheck(BackupSettings::check)
+          .withCheck(RetentionConfigSection::checkDestinations)
           .withCheck(MigrationSettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its

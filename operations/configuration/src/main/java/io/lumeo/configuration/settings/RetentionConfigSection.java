@@ -17,6 +17,11 @@ import java.util.stream.Stream;
 public final class RetentionConfigSection {
   private static final ConfigScalarType<Integer> COUNT =
       ConfigScalarTypes.integer(0, RetentionPolicy.MAX_KEPT);
+  private static final ConfigScalarType<Duration> MAX_AGE =
+      ConfigScalarType.matching(
+          "a duration such as 30d, or never",
+          "^(never|([1-9][0-9]{0,8}[smhdw])+)$",
+          text -> text.equals("never") ? Duration.ZERO : ConfigScalarTypes.duration(text));
   private static final String PERIODS =
       "keep one snapshot for each of the last N %s that have snapshots";
   private static final List<String> RULES =
@@ -39,6 +44,11 @@ public final class RetentionConfigSection {
               "within",
               ConfigScalarTypes.DURATION.where(Duration::isPositive, "must be greater than 0"),
               "keep all snapshots younger than this")
+          .withDefault(
+              "deletedVolumes",
+              MAX_AGE,
+              "never",
+              "the age at which the snapshots of a deleted volume expire, despite the other rules; not for copies and backups")
           .withDefault(
               "minKeep",
               ConfigScalarTypes.integer(1, RetentionPolicy.MAX_KEPT),
@@ -82,7 +92,20 @@ public final class RetentionConfigSection {
         values.find("within", Duration.class).orElse(null),
         values.get("minKeep", Integer.class),
         values.get("clockLimit", Duration.class),
-        values.get("limit", Integer.class));
+        values.get("limit", Integer.class),
+        values.find("deletedVolumes", Duration.class).filter(Duration::isPositive).orElse(null));
+  }
+
+  /// Copies and backups must outlast the loss of their volume, which looks like a deletion.
+  static void checkDestinations(ConfigValues policy) {
+    Stream.of("copies", "backups")
+        .flatMap(key -> policy.list(key, ConfigValues.class).stream())
+        .forEach(destination ->
+            destination
+                .get("retention", ConfigValues.class)
+                .forbid(
+                    List.of("deletedVolumes"),
+                    "does not apply to copies and backups; move it to the policy's own retention"));
   }
 
   private static void check(ConfigValues values) {

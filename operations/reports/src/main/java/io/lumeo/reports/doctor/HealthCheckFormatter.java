@@ -4,6 +4,7 @@ import static io.lumeo.alerts.AlertTemplates.oneLine;
 
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.BuiltInAlertRules;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
@@ -65,12 +66,8 @@ public final class HealthCheckFormatter {
         : "%d critical, %s, %s"
             .formatted(
                 result.count(Severity.CRITICAL),
-                count(result.count(Severity.WARNING), "warning"),
-                count(result.count(Severity.INFO), "note"));
-  }
-
-  private static String count(long count, String noun) {
-    return count == 1 ? "1 " + noun : count + " " + noun + "s";
+                HumanFormat.count(result.count(Severity.WARNING), "warning"),
+                HumanFormat.count(result.count(Severity.INFO), "note"));
   }
 
   /// A command at the end gets a line of its own: wrapped, it could not be pasted.

@@ -6,7 +6,6 @@ import io.lumeo.alerts.AlertRule;
 import io.lumeo.alerts.HealthOverview;
 import io.lumeo.alerts.metrics.MetricSample;
 import io.lumeo.alerts.metrics.StorageMetrics;
-import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.MetadataSizeEstimator;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -52,10 +51,11 @@ public final class HealthChecker {
       HealthCheckResult diagnosis, RemedyAdvisor advisor) {
     var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();
-    return JsonRecordMapper.with(
-        diagnosis,
-        "problems",
-        Stream.concat(diagnosis.problems().stream(), common.result().problems().stream()).toList());
+    return new HealthCheckResult(
+        diagnosis.inventory(),
+        Stream.concat(diagnosis.problems().stream(), common.result().problems().stream()).toList(),
+        Stream.concat(diagnosis.exemptions().stream(), common.result().exemptions().stream())
+            .toList());
   }
 
   /// Shows the planned remedies, or else the rule's steps except the one that runs the doctor.

@@ -45,6 +45,7 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
       if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
         checkHealth(volume);
       }
+      checkMount(volume);
       checkLeftovers(volume);
       if (volume.isSnapshot()) {
         checkAge(volume);
@@ -82,6 +83,38 @@ record InventoryChecks(RemedyAdvisor advisor, ProblemCollector problems) {
               volume,
               reason,
               advisor.inventory().pool(volume.pool()).map(advisor::log).orElse(List.of()));
+    }
+  }
+
+  private void checkMount(Volume volume) {
+    var fileSystem = volume.fileSystem();
+    var path = fileSystem == null ? null : fileSystem.mountPoint();
+    if (fileSystem == null || path == null) {
+      return;
+    }
+    switch (fileSystem.state()) {
+      case UNMOUNTED, READ_WRITE -> {}
+      case READ_ONLY -> problems.exempt(ProblemCode.FILE_SYSTEM_FULL, volume.uuid());
+      case WAITING ->
+          problems.add(
+              ProblemCode.MOUNT_WAITING,
+              volume,
+              "the mount of %s at %s is waiting: %s"
+                  .formatted(name(volume), path, fileSystem.problem()),
+              List.of(manual("Start the volume's server, or restore the connection to it.")));
+      case FAILED ->
+          problems.add(
+              ProblemCode.MOUNT_FAILED,
+              volume,
+              "the mount of %s at %s has failed: %s"
+                  .formatted(name(volume), path, fileSystem.problem()),
+              List.of(
+                  advisor.targeted(
+                      RemedyAction.REMOUNT_VOLUME
+                          .of(name(volume), path)
+                          .withInstruction(
+                              "Stop the programs that use it, then replace the mount: {command}")),
+                  manual("If a container uses it, recreate the container or pod instead.")));
     }
   }
 

@@ -79,9 +79,9 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
           lost, "every extent of %s has a replica; nothing was changed".formatted(volume));
     }
     var description =
-        "%d extents of %s %s"
+        "%s of %s %s"
             .formatted(
-                lost.size(),
+                HumanFormat.count(lost.size(), "extent"),
                 volume,
                 discard
                     ? "will be permanently lost and read as zeroes"
@@ -176,8 +176,8 @@ public record ClusterRecoveryService(SelectedCluster cluster) {
     cluster
         .context()
         .confirm(
-            "%d segments will be discarded, including any data that was not recovered"
-                .formatted(result.segments().size()));
+            "%s will be discarded, including any data that was not recovered"
+                .formatted(HumanFormat.count(result.segments().size(), "segment")));
     for (var segment : result.segments()) {
       discard(cluster, segment);
     }

@@ -189,7 +189,10 @@ public record ClusterService(SelectedCluster cluster) {
         .confirm(
             node
                 + " will be removed from the cluster"
-                + (extents == 0 ? "" : ", and its %d replicas will be lost".formatted(extents)));
+                + (extents == 0
+                    ? ""
+                    : ", and its %s will be lost"
+                        .formatted(HumanFormat.count(extents, "replica"))));
     cluster.change(
         "node.delete",
         "nodes/" + node,

@@ -1,28 +1,48 @@
 package io.lumeo.service.config;
 
 import io.lumeo.agent.StateBackupArchive;
+import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.ConfigParseResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.VolumeSelector;
 import io.lumeo.configuration.syntax.ConfigError;
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.state.StateDatabase;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageSystemException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Validates and activates the configuration files on this machine, and backs up and restores them
 /// with the state database and the audit log.
 public record LocalConfigAndStateService(LocalServiceContext context) {
 
   /// The contents of a valid configuration.
+  ///
+  /// @param retention the rules in force for each policy, copy and backup, including defaults
   public record ConfigurationSummary(
-      String file, int hosts, int policies, int growthRules, int channels, int reports) {
+      String file,
+      int hosts,
+      int policies,
+      int growthRules,
+      int channels,
+      int reports,
+      List<String> retention) {
     static ConfigurationSummary of(Path file, Configuration configuration) {
       return new ConfigurationSummary(
           file.toString(),
@@ -30,12 +50,33 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
           configuration.policies().size(),
           configuration.growth().size(),
           configuration.channels().size(),
-          configuration.reports().size());
+          configuration.reports().size(),
+          configuration.policies().stream().flatMap(ConfigurationSummary::retentionOf).toList());
+    }
+
+    private static Stream<String> retentionOf(PolicySettings policy) {
+      var rules = new LinkedHashMap<String, RetentionPolicy>();
+      rules.put("", policy.retention());
+      policy.copies().forEach(it -> rules.put(" on " + it.to(), it.retention()));
+      policy.backups().forEach(it -> rules.put(" in backup " + it.name(), it.retention()));
+      return rules.entrySet().stream()
+          .map(it ->
+              "policy '%s' keeps%s: %s"
+                  .formatted(
+                      policy.id(), it.getKey(), String.join(", ", it.getValue().describe())));
     }
 
     public String message() {
-      return "%s is valid: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
-          .formatted(file, hosts, policies, growthRules, channels, reports);
+      var counts =
+          "%s is valid: %s, %s, %s, %s, %s"
+              .formatted(
+                  file,
+                  HumanFormat.count(hosts, "host"),
+                  HumanFormat.count(policies, "policy"),
+                  HumanFormat.count(growthRules, "growth rule"),
+                  HumanFormat.count(channels, "channel"),
+                  HumanFormat.count(reports, "report"));
+      return counts + retention.stream().map(line -> "\n" + line).collect(Collectors.joining());
     }
   }
 
@@ -47,20 +88,56 @@ public record LocalConfigAndStateService(LocalServiceContext context) {
   /// @param replacedFiles the new paths of the replaced files
   public record StateRestoreResult(String configuration, int files, List<String> replacedFiles) {}
 
-  /// Validates the files.
+  /// Validates the files, and checks growth rules and trim schedules against their systems.
   ///
   /// @param errors receives all errors before the first is thrown
   /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationSummary check(Consumer<List<ConfigError>> errors) throws IOException {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
-      case ConfigParseResult.Valid(var configuration) ->
-          ConfigurationSummary.of(file.path(), configuration);
+      case ConfigParseResult.Valid(var configuration) -> {
+        requireEffective(configuration);
+        yield ConfigurationSummary.of(file.path(), configuration);
+      }
       case ConfigParseResult.Invalid(var found) -> {
         errors.accept(found);
         throw file.invalid(found);
       }
     };
+  }
+
+  /// A volume that is not there or not mounted yet, as during setup or boot, is only a warning.
+  private void requireEffective(Configuration configuration) throws StorageException {
+    var hosts =
+        Stream.concat(
+                configuration.growth().stream().map(GrowthSettings::host),
+                configuration.trim().stream()
+                    .flatMap(it -> it.volumes().stream())
+                    .map(VolumeSelector::host))
+            .toList();
+    var inventories = new ArrayList<Inventory>();
+    for (var host : configuration.hosts()) {
+      try {
+        if (hosts.stream().anyMatch(it -> it.matches(host.name()))) {
+          inventories.add(context.open(configuration, host).system().inventory());
+        }
+      } catch (StorageSystemException | IOException e) {
+        context.warn(
+            "cannot check the growth rules and trim schedules of %s: %s"
+                .formatted(host.name(), e.getMessage()));
+      }
+    }
+    var errors = new ArrayList<String>();
+    for (var setting : IneffectiveSetting.in(configuration, inventories)) {
+      if (setting.isPermanent()) {
+        errors.add(setting.message());
+      } else {
+        context.warn(setting.message());
+      }
+    }
+    if (!errors.isEmpty()) {
+      throw new StorageException.InvalidArgument(String.join("; ", errors));
+    }
   }
 
   /// The main file.

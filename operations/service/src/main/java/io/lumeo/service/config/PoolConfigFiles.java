@@ -6,6 +6,7 @@ import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.ConfigSourceFile;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.PoolDirectoryLocator;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -303,10 +305,20 @@ public final class PoolConfigFiles {
               .formatted(path, before, path.resolve(FILE)));
     }
     // Do not match paths that merely start or end with the old one.
-    var text =
-        Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
-            .matcher(Files.readString(path.resolve(FILE)))
-            .replaceAll(Matcher.quoteReplacement(escaped(path)));
+    var oldPath =
+        Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)");
+    UnaryOperator<String> moved =
+        old -> oldPath.matcher(old).replaceAll(Matcher.quoteReplacement(escaped(path)));
+    // The main file is last, so that an interrupted update is repeated.
+    var files = new ConfigurationDirectory(path.resolve(FILE));
+    files.replace(
+        files.read().stream()
+            .map(it ->
+                it.file().equals("conf.d/channels.yaml")
+                    ? new ConfigSourceFile(it.file(), moved.apply(it.text()))
+                    : it)
+            .toList());
+    var text = moved.apply(Files.readString(path.resolve(FILE)));
     var permissions = PosixFilePermissions.toString(directory.check(FILE).permissions());
     directory.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
     return true;

@@ -1,5 +1,6 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.storage.FileSystemInfo;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param export its current NBD URI or device
 /// @param backedUpAt the time of the snapshot in its last good backup; null if it has none
 /// @param until when it expires from the trash; null if it is not trashed
-
+/// @param mountProblem why the mount is waiting or has failed, or null
 public record VolumeListRow(
     String name,
     String kind,
@@ -32,4 +33,10 @@ public record VolumeListRow(
     @Nullable String export,
     @Nullable Instant backedUpAt,
     @Nullable Instant until,
-    String uuid) {}
+    String uuid,
+    @Nullable String fileSystem,
+    List<String> mountPoints,
+    FileSystemInfo.MountState mountState,
+    @Nullable String mountProblem,
+    @Nullable Long fileSystemSizeBytes,
+    @Nullable Long fileSystemUsedBytes) {}

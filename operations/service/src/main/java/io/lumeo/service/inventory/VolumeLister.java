@@ -3,12 +3,14 @@ package io.lumeo.service.inventory;
 import io.lumeo.agent.ExclusiveSizeCache;
 import io.lumeo.agent.ExclusiveSizeCache.Count;
 import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ProgressActivity;
 import io.lumeo.service.inventory.InventoryService.InventoryListing;
 import io.lumeo.service.local.LocalServiceContext;
 import io.lumeo.service.local.ResolvedStorageSystem;
 import io.lumeo.service.volume.VolumeLookup;
+import io.lumeo.storage.FileSystemInfo;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageSystemException;
@@ -72,7 +74,7 @@ public final class VolumeLister {
         .read(
             ref.address(),
             (target, outline) -> {
-              var names = withUsage(target, outline, ref.resolve(outline)::equals);
+              var names = withDetails(target, outline, ref.resolve(outline)::equals, true);
               return fields(target, names, ref.resolve(names), tags);
             });
   }
@@ -87,7 +89,7 @@ public final class VolumeLister {
             address,
             (target, outline) -> {
               var scope = within(outline, address == null ? "" : address.path());
-              var names = exact ? withUsage(target, outline, scope.and(filter)) : outline;
+              var names = withDetails(target, outline, scope.and(filter), exact);
               var volumes = new ArrayList<Volume>();
               for (var volume : names.inventory().volumes()) {
                 if (scope.test(volume)) {
@@ -142,8 +144,11 @@ public final class VolumeLister {
       var problem = unwritableReason(pool);
       if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
         context.warn(
-            "pool %s %s; run '%s' for advice"
-                .formatted(names.address(pool), problem, RemedyAction.DIAGNOSE.of().command()));
+            "%s %s; run '%s' for advice"
+                .formatted(
+                    HumanFormat.pool(names.address(pool).toString()),
+                    problem,
+                    RemedyAction.DIAGNOSE.of().command()));
       }
     }
   }
@@ -167,17 +172,32 @@ public final class VolumeLister {
     };
   }
 
-  /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
-  private static VolumeNameResolver withUsage(
-      ResolvedStorageSystem target, VolumeNameResolver outline, Predicate<Volume> wanted)
+  /// Reads the full inventory if the outline lacks a requested volume's mounts, or its usage if
+  /// `needsUsage` is set.
+  private static VolumeNameResolver withDetails(
+      ResolvedStorageSystem target,
+      VolumeNameResolver outline,
+      Predicate<Volume> wanted,
+      boolean needsUsage)
       throws StorageSystemException {
     boolean isUnknown =
         outline.inventory().volumes().stream()
-            .filter(
-                one -> one.kind() == Volume.Kind.THIN || one.kind() == Volume.Kind.THIN_SNAPSHOT)
             .filter(wanted)
-            .anyMatch(one -> one.data() == null);
+            .anyMatch(one ->
+                mayHideMount(one)
+                    || (needsUsage
+                        && one.data() == null
+                        && (one.kind() == Volume.Kind.THIN
+                            || one.kind() == Volume.Kind.THIN_SNAPSHOT)));
     return isUnknown ? target.names(target.reader().inventory()) : outline;
+  }
+
+  private static boolean mayHideMount(Volume volume) {
+    var address = volume.attributes().address();
+    return volume.open()
+        && volume.fileSystem() == null
+        && address != null
+        && address.startsWith("/dev/");
   }
 
   private Map<String, @Nullable Object> fields(
@@ -304,9 +324,11 @@ public final class VolumeLister {
   private static VolumeListRow row(
       Volume volume, String address, @Nullable String origin, @Nullable Count count) {
     var data = volume.data();
+    var fileSystem = volume.fileSystem();
+    var usage = fileSystem == null ? null : fileSystem.usage();
     return new VolumeListRow(
         volume.name(),
-        kind(volume),
+        kind(volume, origin != null),
         address,
         volume.sizeBytes(),
         data == null ? null : data.usedBytes(),
@@ -320,21 +342,29 @@ public final class VolumeLister {
         volume.attributes().address(),
         VolumeTags.lastBackupIn(volume.tags()).orElse(null),
         VolumeTags.trashedUntilIn(volume.tags()).orElse(null),
-        volume.uuid());
+        volume.uuid(),
+        fileSystem == null ? null : fileSystem.type(),
+        fileSystem == null ? List.of() : fileSystem.mountPoints(),
+        fileSystem == null ? FileSystemInfo.MountState.UNMOUNTED : fileSystem.state(),
+        fileSystem == null ? null : fileSystem.problem(),
+        usage == null ? null : usage.sizeBytes(),
+        usage == null ? null : usage.usedBytes());
   }
 
   private static String ownName(Volume volume) {
     return VolumeTags.trashedNameIn(volume.tags()).orElse(volume.name());
   }
 
-  private static String kind(Volume volume) {
+  /// Imports and restores clone a temporary snapshot. Without its origin, a clone is a plain
+  /// volume.
+  private static String kind(Volume volume, boolean hasOrigin) {
     if (volume.isIncompleteCopy()) {
       return "incomplete";
     }
     if (volume.tags().contains(VolumeTags.DIVERGED)) {
       return "diverged";
     }
-    return volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone";
+    return volume.isSnapshot() ? "snapshot" : hasOrigin ? "clone" : "volume";
   }
 
   private static String formerName(VolumeNameResolver names, Volume trashed) {

@@ -47,10 +47,25 @@ public record AlertService(LocalServiceContext context) {
   }
 
   /// The result of sending a test message.
-  public record ChannelTestResult(String channel, String result, String reason) {
-    static ChannelTestResult of(NotificationDeliveryAttempt delivery) {
-      return new ChannelTestResult(
-          delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
+  ///
+  /// @param result `unused` if the message arrived, but no alert or report is routed to the channel
+  /// @param receives what is routed to the channel
+  public record ChannelTestResult(String channel, String result, String reason, String receives) {
+    static ChannelTestResult of(
+        ChannelService.ChannelView channel, NotificationDeliveryAttempt delivery) {
+      var sent =
+          new ChannelTestResult(
+              channel.name(),
+              JsonRecordMapper.enumName(delivery.result()),
+              delivery.reason(),
+              channel.receives());
+      return sent.isDelivered() && channel.rules() == 0 && channel.reports().isEmpty()
+          ? new ChannelTestResult(
+              channel.name(),
+              "unused",
+              "the test arrived, but no alert will; add the channel to 'alerts.channels'",
+              channel.receives())
+          : sent;
     }
 
     public boolean isDelivered() {
@@ -185,7 +200,8 @@ public record AlertService(LocalServiceContext context) {
     if (chosen.isEmpty()) {
       throw new StorageException.NotFound(
           channel == null
-              ? "the configuration has no channels"
+              ? "the configuration has no channels; add one with '%s'"
+                  .formatted(RemedyAction.ADD_CHANNEL.of().command())
               : "the configuration has no channel '%s'".formatted(channel));
     }
     var environment = context.environment();
@@ -193,11 +209,20 @@ public record AlertService(LocalServiceContext context) {
     for (var one : chosen) {
       tested.add(
           ChannelTestResult.of(
+              ChannelService.ChannelView.of(configuration, one),
               OnDemandMonitoring.test(
                   one,
                   environment.secrets(),
                   environment.connections().local(false),
                   environment.time())));
+    }
+    var store = context.configurationStore("");
+    if (!context.isAgentRunning(configuration)) {
+      context.warn("no server or agent is running; alerts are sent only while one runs");
+    } else if (store.latestIfSame(store.sources()).isEmpty()) {
+      context.warn(
+          "the agent uses an older configuration than the one tested; run '%s'"
+              .formatted(RemedyAction.APPLY_CONFIG.of().command()));
     }
     return tested;
   }

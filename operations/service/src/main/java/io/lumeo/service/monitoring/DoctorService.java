@@ -3,6 +3,7 @@ package io.lumeo.service.monitoring;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.monitoring.OnDemandMonitoring;
 import io.lumeo.agent.runs.AutoExtendCandidate;
+import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.alerts.BuiltInAlertRules;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.GrowthRule;
@@ -96,11 +97,16 @@ public record DoctorService(LocalServiceContext context) {
     var options = target.commandOptions(context.selector());
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
     var inventory = diagnosis.inventory();
+    var ineffective =
+        configuration.map(it -> IneffectiveSetting.in(it, List.of(inventory))).orElse(List.of());
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(BuiltInAlertRules.defaults());
     return withGrowthRules(
         configuration,
         inventory,
-        HealthChecker.check(diagnosis, host.advisor(inventory, options), rules));
+        HealthChecker.check(
+            IneffectiveSetting.addTo(diagnosis, ineffective),
+            host.advisor(inventory, options),
+            rules));
   }
 
   /// Accounts for the pools that the configuration's growth rules extend.

@@ -9,7 +9,6 @@ import io.lumeo.configuration.settings.CommandHook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.SnapshotVerificationSettings;
 import io.lumeo.policies.MinFreeSpaceRule;
-import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SizeOrPercent;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -32,20 +31,6 @@ final class PolicyFormatter {
     };
   }
 
-  /// `7 daily`, `the last 3`, `never fewer than 2`.
-  static List<String> retentionRules(RetentionPolicy retention) {
-    var retentionRules = new ArrayList<String>();
-    retention.buckets().forEach((bucket, count) -> retentionRules.add(count + " " + bucket));
-    if (retention.last() > 0) {
-      retentionRules.add("the last " + retention.last());
-    }
-    if (retention.within() != null) {
-      retentionRules.add("all younger than " + retention.within());
-    }
-    retentionRules.add("never fewer than " + retention.minimum());
-    return retentionRules;
-  }
-
   /// `before: /usr/bin/x`, without arguments, which may hold a secret.
   static List<String> hooks(PolicySettings settings) {
     var lines = new ArrayList<String>();
@@ -61,11 +46,11 @@ final class PolicyFormatter {
 
   /// `30 4 * * 0 UTC, 1 sentinels`.
   static String verification(SnapshotVerificationSettings settings) {
-    return "%s %s, %d required files%s"
+    return "%s %s, %s%s"
         .formatted(
             settings.timetable().schedule(),
             settings.timetable().zone(),
-            settings.sentinels().size(),
+            HumanFormat.count(settings.sentinels().size(), "required file"),
             settings.manifest().map(file -> ", manifest " + file).orElse(""));
   }
 
@@ -76,7 +61,7 @@ final class PolicyFormatter {
     for (var settings : policy.backups()) {
       var texts = new ArrayList<String>();
       texts.add(settings.repository() + ", " + settings.schedule().orElse("after each snapshot"));
-      texts.add("keeps " + String.join(", ", retentionRules(settings.retention())));
+      texts.add("keeps " + String.join(", ", settings.retention().describe()));
       texts.add(
           "verification %s%s"
               .formatted(

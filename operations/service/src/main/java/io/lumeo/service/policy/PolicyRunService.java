@@ -4,6 +4,7 @@ import io.lumeo.agent.ManagedHost;
 import io.lumeo.agent.change.JobActionResult;
 import io.lumeo.agent.runs.AutoExtendCandidate;
 import io.lumeo.agent.runs.AutoExtendExplanation;
+import io.lumeo.agent.runs.IneffectiveSetting;
 import io.lumeo.agent.runs.JobRunReport;
 import io.lumeo.agent.runs.ManualPolicyRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
@@ -101,14 +102,17 @@ public record PolicyRunService(ServiceContext context) {
     var configuration = context.configuration();
     return context.collectFromHosts(
         configuration,
-        (inventory, forecasts) ->
-            AutoExtendCandidate.of(
-                    inventory.system(), inventory, configuration.growth(), forecasts.get())
-                .stream()
-                .map(item ->
-                    new GrowthStatus(
-                        item, AutoExtendExplanation.of(inventory.system(), item, context.now())))
-                .toList());
+        (inventory, forecasts) -> {
+          IneffectiveSetting.in(configuration, List.of(inventory))
+              .forEach(it -> context.warn(it.message()));
+          return AutoExtendCandidate.of(
+                  inventory.system(), inventory, configuration.growth(), forecasts.get())
+              .stream()
+              .map(item ->
+                  new GrowthStatus(
+                      item, AutoExtendExplanation.of(inventory.system(), item, context.now())))
+              .toList();
+        });
   }
 
   /// Work on one host.

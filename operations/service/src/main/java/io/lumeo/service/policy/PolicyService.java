@@ -343,7 +343,7 @@ public record PolicyService(ServiceContext context) {
         format(settings.volumes()),
         format(settings.except()),
         settings.together(),
-        PolicyFormatter.retentionRules(resolved.retention()),
+        resolved.retention().describe(),
         JsonRecordMapper.enumName(settings.snapshot().kind()),
         settings.minimumFree().map(PolicyFormatter::minimumFree).orElse(null),
         PolicyFormatter.hooks(settings),

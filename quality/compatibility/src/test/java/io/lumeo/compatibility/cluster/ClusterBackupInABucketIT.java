@@ -55,7 +55,7 @@ class ClusterBackupInABucketIT {
           .contains("\"copiedBytes\" : 0");
       var archive = ok("cluster backup " + URL).strip();
       assertThat(archive).matches(URL + "/metadata_backup_\\d{8}_\\d{6}.tar.gz");
-      assertThat(drill(first).stdout()).contains("read 1 files", "passed");
+      assertThat(drill(first).stdout()).contains("read 1 file", "passed");
       ok("cluster backup --data --keep 1s " + URL);
       assertThat(drill(first).stderr()).contains("has no backup named data_backup_");
 

@@ -168,7 +168,7 @@ class DoctorOnLvmIT {
               code.compareTo(ProblemCode.TOOL_WARNING) <= 0
                   || BuiltInAlertRules.of(code).isChecked())
           .filteredOn(code ->
-              !EnumSet.range(ProblemCode.NO_QUORUM, ProblemCode.VOLUME_UNUSED).contains(code))
+              !EnumSet.range(ProblemCode.MOUNT_FAILED, ProblemCode.VOLUME_UNUSED).contains(code))
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();

@@ -1,0 +1,214 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.TrimSettings;
+import io.lumeo.policies.GrowthRule;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageCapability;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.HealthCheckResult;
+import io.lumeo.storage.naming.VolumeTags;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// A growth rule or trim schedule that acts on nothing. Pure.
+///
+/// @param setting such as `growth rule 'home'`
+/// @param reason why, and what to do
+/// @param isPermanent false if it takes effect once a volume is created or mounted
+public record IneffectiveSetting(String setting, String reason, boolean isPermanent) {
+  private static final Set<String> GROWABLE = Set.of("ext3", "ext4", "xfs", "btrfs");
+
+  /// Checks the settings whose hosts are all among `inventories`.
+  public static List<IneffectiveSetting> in(
+      Configuration configuration, List<Inventory> inventories) {
+    var unseen =
+        configuration.hosts().stream()
+            .map(HostSettings::name)
+            .filter(host -> inventories.stream().noneMatch(it -> it.system().equals(host)))
+            .toList();
+    var found = new ArrayList<IneffectiveSetting>();
+    for (var rule : configuration.growth()) {
+      if (unseen.stream().noneMatch(rule.host()::matches)) {
+        of(rule, configuration.growth(), inventories).ifPresent(found::add);
+      }
+    }
+    for (var trim : configuration.trim()) {
+      if (trim.volumes().stream().noneMatch(it -> unseen.stream().anyMatch(it.host()::matches))) {
+        of(trim, inventories).ifPresent(found::add);
+      }
+    }
+    return found;
+  }
+
+  /// Checks one of `all` growth rules. It is effective if it can extend any object.
+  public static Optional<IneffectiveSetting> of(
+      GrowthSettings rule, List<GrowthSettings> all, List<Inventory> inventories) {
+    var check = new Check("growth rule '%s'".formatted(rule.name()));
+    for (var inventory : inventories) {
+      if (!rule.host().matches(inventory.system())) {
+        continue;
+      }
+      var owners = new HashMap<String, String>();
+      AutoExtendCandidate.of(inventory.system(), inventory, all, ForecastSource.none())
+          .forEach(item -> owners.put(item.uuid(), item.settings().name()));
+      switch (rule.target()) {
+        case GrowthSettings.PoolTarget(var glob) ->
+            inventory.pools().stream()
+                .filter(pool -> glob.matchesPath(inventory.nameOf(pool)))
+                .forEach(pool -> check.pool(rule, inventory, pool, owners.get(pool.uuid())));
+        case GrowthSettings.VolumeTarget target ->
+            inventory.volumes().stream()
+                .filter(volume ->
+                    !VolumeTags.isInTrash(volume.tags())
+                        && target.glob().matchesPath(inventory.nameOf(volume)))
+                .forEach(
+                    volume -> check.volume(rule, inventory, volume, owners.get(volume.uuid())));
+        case GrowthSettings.SnapshotStoreTarget _ ->
+            inventory.pools().forEach(pool -> check.stores(inventory, pool));
+      }
+    }
+    return check.result();
+  }
+
+  private static Optional<IneffectiveSetting> of(TrimSettings trim, List<Inventory> inventories) {
+    var check = new Check("trim schedule '%s'".formatted(trim.name()));
+    for (var inventory : inventories) {
+      VolumeSelection.selected(inventory.system(), inventory, trim.volumes(), List.of())
+          .forEach(volume -> check.trim(inventory, volume));
+    }
+    return check.result();
+  }
+
+  public String message() {
+    return "%s %s: %s"
+        .formatted(setting, isPermanent ? "cannot take effect" : "has no effect now", reason);
+  }
+
+  /// Adds settings to the result of a health check.
+  public static HealthCheckResult addTo(
+      HealthCheckResult result, List<IneffectiveSetting> settings) {
+    var problems = new ArrayList<>(result.problems());
+    settings.forEach(it ->
+        problems.add(
+            Problem.of(ProblemCode.SETTING_INEFFECTIVE, it.setting(), it.message())
+                .withRemedies(
+                    List.of(Remedy.manual("Remove the cause, or correct the configuration.")))));
+    return new HealthCheckResult(result.inventory(), problems, result.exemptions());
+  }
+
+  /// Collects the verdicts on the objects that one setting selects.
+  private static final class Check {
+    private final String setting;
+    private final List<IneffectiveSetting> obstacles = new ArrayList<>();
+    private boolean isEffective;
+
+    Check(String setting) {
+      this.setting = setting;
+    }
+
+    void pool(GrowthSettings rule, Inventory inventory, Pool pool, @Nullable String owner) {
+      var name = inventory.nameOf(pool);
+      if (owner == null
+          || (!pool.supports(StorageCapability.EXTEND_DATA) && pool.health().isOk())) {
+        never("'%s' cannot be extended by a rule; add storage to it instead".formatted(name));
+      } else if (rule.mode() == GrowthRule.Mode.DELEGATE
+          && pool.health().isOk()
+          && !pool.supports(StorageCapability.AUTO_EXTEND)) {
+        never("'%s' cannot extend itself; use mode 'managed'".formatted(name));
+      } else {
+        candidate(rule, name, inventory.rootPool(pool), owner);
+      }
+    }
+
+    void volume(GrowthSettings rule, Inventory inventory, Volume volume, @Nullable String owner) {
+      var name = inventory.nameOf(volume);
+      var fileSystem = volume.fileSystem();
+      var target = (GrowthSettings.VolumeTarget) rule.target();
+      if (fileSystem == null || owner == null) {
+        notNow(
+            "'%s' is not mounted writable %s, so its usage is unknown; mount it there"
+                .formatted(
+                    name,
+                    target
+                        .mountPoint()
+                        .map(path -> "at " + path)
+                        .orElse("on the host that manages it")));
+      } else if (target.fileSystem() == GrowthSettings.FileSystemAction.GROW
+          && !GROWABLE.contains(fileSystem.type())) {
+        never(
+            "the %s on '%s' cannot grow while it is mounted; use ext4 or XFS"
+                .formatted(fileSystem.type(), name));
+      } else {
+        candidate(
+            rule, name, inventory.rootPool(inventory.pool(volume.pool()).orElseThrow()), owner);
+      }
+    }
+
+    private void candidate(GrowthSettings rule, String name, Pool root, String owner) {
+      if (!rule.spareDevices().isEmpty() && root.isThin()) {
+        never("'%s' is not in a volume group; remove 'spareDevices'".formatted(name));
+      } else if (!owner.equals(rule.name())) {
+        notNow(
+            "the earlier rule '%s' applies to '%s'; change that rule, or put this one before it"
+                .formatted(owner, name));
+      } else {
+        isEffective = true;
+      }
+    }
+
+    /// Classic snapshots come and go, so a pool that can hold them is enough.
+    void stores(Inventory inventory, Pool pool) {
+      if (pool.isThin()) {
+        never(
+            "%s has no classic snapshots; use 'pool' or 'volume' instead of 'store'"
+                .formatted(inventory.system()));
+      } else {
+        isEffective = true;
+      }
+    }
+
+    void trim(Inventory inventory, Volume volume) {
+      var name = inventory.nameOf(volume);
+      var options = inventory.pool(volume.pool()).map(Pool::options).orElse(null);
+      if (options != null && "ignore".equals(options.discards())) {
+        never("the pool of '%s' ignores discards; change its discard mode".formatted(name));
+      } else if (volume.supports(StorageCapability.TRIM)) {
+        isEffective = true;
+      } else if (volume.kind() == Volume.Kind.THICK) {
+        never("'%s' is not thin, so a trim frees nothing; select thin volumes".formatted(name));
+      } else {
+        notNow("'%s' is not mounted, or does not pass on discards; mount it".formatted(name));
+      }
+    }
+
+    private void never(String reason) {
+      obstacles.add(new IneffectiveSetting(setting, reason, true));
+    }
+
+    private void notNow(String reason) {
+      obstacles.add(new IneffectiveSetting(setting, reason, false));
+    }
+
+    Optional<IneffectiveSetting> result() {
+      if (obstacles.isEmpty()) {
+        notNow("it matches nothing; check its names");
+      }
+      return obstacles.stream()
+          .min(Comparator.comparing(IneffectiveSetting::isPermanent))
+          .filter(_ -> !isEffective);
+    }
+  }
+}

@@ -1,0 +1,223 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.alerts.channel.AlertmanagerChannel;
+import io.lumeo.alerts.channel.NotificationChannel;
+import io.lumeo.alerts.channel.NotificationChannelContext;
+import io.lumeo.alerts.channel.NotificationDeliveryAttempt;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.alerts.channel.SmtpChannel;
+import io.lumeo.alerts.channel.WebhookChannel;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.configuration.ConfigListEditor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.configuration.syntax.ConfigScalarTypes;
+import io.lumeo.configuration.syntax.InvalidConfigValueException;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/// Lists, adds and removes notification channels. An edit is activated immediately.
+///
+/// Configuration files are often world-readable, so secrets go to private files in the state
+/// directory. These outlast their channel, for a rollback of the configuration.
+public record ChannelService(ServiceContext context) {
+  private static final List<Object> DEFAULT_ROUTE = List.of("alerts", "channels");
+
+  /// A channel, without its address and secrets.
+  ///
+  /// @param allAlerts whether it receives the alerts of every rule
+  /// @param rules the number of alert rules that are routed to it
+  /// @param reports the names of the reports that it receives
+  public record ChannelView(
+      String name, String kind, boolean allAlerts, int rules, List<String> reports) {
+    static ChannelView of(Configuration configuration, NotificationChannel channel) {
+      var alerts = configuration.alerts();
+      var name = channel.name();
+      int rules =
+          (int)
+              alerts.rules().stream()
+                  .filter(rule -> alerts.routes().includes(rule.name(), name))
+                  .count();
+      return new ChannelView(
+          name,
+          switch (channel) {
+            case WebhookChannel _ -> "webhook";
+            case SmtpChannel _ -> "smtp";
+            case AlertmanagerChannel _ -> "alertmanager";
+            default -> "command";
+          },
+          rules == alerts.rules().size(),
+          rules,
+          configuration.reports().stream()
+              .filter(report -> report.channels().contains(name))
+              .map(ReportSettings::name)
+              .toList());
+    }
+
+    /// What is routed to it: `all alerts, 1 report`.
+    public String receives() {
+      var some = rules == 0 ? "no alerts" : "the alerts of " + HumanFormat.count(rules, "rule");
+      return (allAlerts ? "all alerts" : some)
+          + (reports.isEmpty() ? "" : ", " + HumanFormat.count(reports.size(), "report"));
+    }
+  }
+
+  /// Lists the channels.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<ChannelView> list() throws IOException {
+    var configuration = context.configuration();
+    return configuration.channels().stream().map(it -> ChannelView.of(configuration, it)).toList();
+  }
+
+  /// Sends a test message to a new channel, then adds it and routes alerts to it.
+  ///
+  /// @throws StorageSystemException if the test fails or the files cannot be edited
+  /// @throws IOException if the channel is invalid or exists, or the configuration cannot be
+  ///   updated
+  public ChannelView add(ChannelSpec spec, String reason)
+      throws StorageSystemException, IOException {
+    var store = context.configurationStore("");
+    synchronized (store.monitor()) {
+      var before = store.editor();
+      validate(spec, before.configuration());
+      var keys = spec.keys();
+      var secrets = new HashMap<SecretSource.InFile, Secret>();
+      for (var key : spec.secretKeys()) {
+        if (keys.remove(key) instanceof String value) {
+          var file =
+              before
+                  .configuration()
+                  .state()
+                  .resolve("channel-%016x.secret".formatted(context.random().nextLong()));
+          keys.put(key + "File", file.toString());
+          secrets.put(new SecretSource.InFile(file), Secret.of(value));
+        }
+      }
+      var sources = editor(before).withReference(DEFAULT_ROUTE, spec.name(), true).add(keys);
+      var after = store.parse(sources);
+      var channel = find(after, spec.name()).orElseThrow();
+      store.checkWritable(sources);
+      if (!context.dryRun()) {
+        if (!Objects.equals(spec.skipTest(), true)) {
+          test(channel, secrets);
+        }
+        for (var secret : secrets.entrySet()) {
+          write(secret.getKey().file(), secret.getValue());
+        }
+        store.replace(
+            before.sources(),
+            sources,
+            reason.isEmpty() ? "add channel '%s'".formatted(spec.name()) : reason);
+        context.warnIfNoAgent(after, "alerts are sent");
+      }
+      return ChannelView.of(after, channel);
+    }
+  }
+
+  /// Removes a channel, and returns it.
+  ///
+  /// @throws StorageSystemException if it does not exist or the files cannot be edited
+  /// @throws IOException if a rule or report names it, or the configuration cannot be updated
+  public ChannelView remove(String name, String reason) throws StorageSystemException, IOException {
+    var store = context.configurationStore("");
+    synchronized (store.monitor()) {
+      var before = store.editor();
+      var sources = editor(before).withReference(DEFAULT_ROUTE, name, false).remove(name);
+      store.parse(sources);
+      store.checkWritable(sources);
+      if (!context.dryRun()) {
+        store.replace(
+            before.sources(),
+            sources,
+            reason.isEmpty() ? "remove channel '%s'".formatted(name) : reason);
+      }
+      return ChannelView.of(
+          before.configuration(), find(before.configuration(), name).orElseThrow());
+    }
+  }
+
+  private static ConfigListEditor editor(PolicyEditor files) {
+    return new ConfigListEditor(files.sources(), "channels", "name");
+  }
+
+  private static Optional<NotificationChannel> find(Configuration configuration, String name) {
+    return configuration.channels().stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
+  private static void validate(ChannelSpec spec, Configuration configuration)
+      throws StorageException {
+    if (find(configuration, spec.name()).isPresent()) {
+      throw new StorageException.AlreadyExists(
+          "channel '%s' already exists; remove it first, or choose another name"
+              .formatted(spec.name()));
+    }
+    for (var entry : spec.keys().entrySet()) {
+      if (!entry.getValue().toString().matches("\\P{Cc}{1,4000}")) {
+        throw new StorageException.InvalidArgument(
+            "the channel's '%s' must be one line of 1 to 4000 characters"
+                .formatted(entry.getKey()));
+      }
+    }
+    try {
+      if (spec.url() != null) {
+        ConfigScalarTypes.URL.parser().parse(spec.url());
+      }
+    } catch (InvalidConfigValueException e) {
+      throw new StorageException.InvalidArgument("the channel's URL " + e.getMessage());
+    }
+  }
+
+  private void test(NotificationChannel channel, Map<SecretSource.InFile, Secret> secrets)
+      throws StorageSystemException {
+    var attempt =
+        channel.test(
+            new NotificationChannelContext(
+                source -> Objects.requireNonNull(secrets.get(source)),
+                (_, _, _) -> {
+                  throw new AssertionError(channel.name() + " must not run a program");
+                },
+                context.time()));
+    if (attempt.result() != NotificationDeliveryAttempt.Result.DELIVERED) {
+      throw new StorageSystemException.Refused(
+          "channel '%s' was not added because its test message failed: %s; correct its settings, or skip the test"
+              .formatted(channel.name(), attempt.reason()));
+    }
+  }
+
+  /// The file belongs to the owner of the state directory, as whom the agent runs.
+  private static void write(Path file, Secret secret) throws IOException {
+    var state = Files.createDirectories(file.resolveSibling(""));
+    try (var out =
+        Channels.newOutputStream(
+            FileChannel.open(
+                file,
+                Set.of(
+                    StandardOpenOption.CREATE_NEW,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.SYNC),
+                PosixFilePermissions.asFileAttribute(
+                    PosixFilePermissions.fromString("rw-------"))))) {
+      out.write(secret.reveal().getBytes(StandardCharsets.UTF_8));
+    }
+    Files.setAttribute(file, "posix:owner", Files.getOwner(state), LinkOption.NOFOLLOW_LINKS);
+  }
+}

@@ -1,0 +1,222 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.runs.IneffectiveSetting;
+import io.lumeo.block.StorageException;
+import io.lumeo.common.text.HumanFormat;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.configuration.ConfigListEditor;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.policies.SizeOrPercent;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageSystemException;
+import io.lumeo.storage.naming.StorageAddress;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Lists and edits the growth rules of single volumes. An edit is activated immediately.
+public record GrowthRuleService(ServiceContext context) {
+  /// A growth rule for volumes.
+  ///
+  /// @param system a name or pattern
+  /// @param volume a name or pattern
+  /// @param threshold the file system usage that triggers an extension, in percent
+  /// @param step as in the configuration: `20%` or `10G`
+  public record GrowthRuleView(
+      String name,
+      String system,
+      String volume,
+      int threshold,
+      String step,
+      @Nullable Long maximumBytes) {
+    static GrowthRuleView of(GrowthSettings rule) {
+      var step =
+          switch (rule.step()) {
+            case SizeOrPercent.Bytes(var bytes) -> size(bytes);
+            case SizeOrPercent.Percent(var percent) -> percent + "%";
+          };
+      return new GrowthRuleView(
+          rule.name(),
+          rule.host().text(),
+          rule.target().glob().text(),
+          rule.thresholdPercent(),
+          step,
+          rule.maximumBytes().orElse(null));
+    }
+  }
+
+  /// Lists the rules for volumes, in the order in which they apply.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
+  public List<GrowthRuleView> list() throws IOException {
+    return volumeRules(context.configuration()).map(GrowthRuleView::of).toList();
+  }
+
+  /// Adds or changes the rule of a volume. Null settings keep their values or defaults.
+  ///
+  /// @throws StorageSystemException if the volume does not exist, or the rule would have no effect
+  /// @throws IOException if a setting is invalid, or the configuration cannot be updated
+  public GrowthRuleView set(
+      StorageAddress address,
+      @Nullable Integer threshold,
+      @Nullable String step,
+      @Nullable Long maximumBytes,
+      String reason)
+      throws StorageSystemException, IOException {
+    var names = context.readConfigured(address.system());
+    var volume = names.volume(address.path());
+    var host = names.inventory().system();
+    var path = names.inventory().nameOf(volume);
+    if (maximumBytes != null && maximumBytes <= volume.sizeBytes()) {
+      throw new StorageException.InvalidArgument(
+          "'%s' already has %s and could not grow; specify a larger maximum"
+              .formatted(path, HumanFormat.bytes(volume.sizeBytes())));
+    }
+    var store = context.configurationStore(address.system());
+    synchronized (store.monitor()) {
+      var before = store.editor();
+      var own = ownRule(before.configuration(), host, path).map(GrowthSettings::name);
+      var name = own.orElseGet(() -> freeName(before.configuration(), volume.name()));
+      var keys = new LinkedHashMap<String, Object>();
+      if (own.isEmpty()) {
+        keys.put("name", name);
+        keys.put("host", host);
+        keys.put("volume", path);
+      }
+      Optional.ofNullable(threshold).ifPresent(it -> keys.put("threshold", it + "%"));
+      Optional.ofNullable(step)
+          .ifPresent(it ->
+              keys.put("step", it.toUpperCase(Locale.ROOT).replace('I', 'i').replace(" ", "")));
+      Optional.ofNullable(maximumBytes).ifPresent(it -> keys.put("maximum", size(it)));
+      var sources = own.isPresent() ? editor(before).set(name, keys) : editor(before).add(keys);
+      var after = store.parse(sources);
+      var rule = volumeRules(after).filter(it -> it.name().equals(name)).findFirst().orElseThrow();
+      requireEffective(before.configuration(), host, rule, after.growth());
+      store.checkWritable(sources);
+      if (!context.dryRun()) {
+        store.replace(
+            before.sources(),
+            sources,
+            reason.isEmpty() ? "set growth rule '%s'".formatted(name) : reason);
+        context.warnIfNoAgent(after, "volumes grow");
+      }
+      return GrowthRuleView.of(rule);
+    }
+  }
+
+  /// Removes a rule for volumes, and returns it.
+  ///
+  /// @param address its path is the name of the rule, or else of its volume
+  /// @throws StorageSystemException if there is no such rule
+  /// @throws IOException if the configuration cannot be updated
+  public GrowthRuleView remove(StorageAddress address, String reason)
+      throws StorageSystemException, IOException {
+    var store = context.configurationStore(address.system());
+    synchronized (store.monitor()) {
+      var before = store.editor();
+      var rule = find(before.configuration(), address);
+      var sources = editor(before).remove(rule.name());
+      store.checkWritable(sources);
+      if (!context.dryRun()) {
+        store.replace(
+            before.sources(),
+            sources,
+            reason.isEmpty() ? "remove growth rule '%s'".formatted(rule.name()) : reason);
+      }
+      return GrowthRuleView.of(rule);
+    }
+  }
+
+  /// Reads no system, since the volume may be gone.
+  private static GrowthSettings find(Configuration configuration, StorageAddress address)
+      throws StorageSystemException {
+    boolean namesHost =
+        configuration.hosts().stream().anyMatch(it -> it.name().equals(address.system()));
+    var rules =
+        volumeRules(configuration)
+            .filter(it -> !namesHost || it.host().matches(address.system()))
+            .toList();
+    var ofVolume =
+        rules.stream()
+            .filter(it -> ("/" + it.target().glob()).endsWith("/" + address.path()))
+            .toList();
+    return rules.stream()
+        .filter(it -> it.name().equals(address.path()))
+        .findFirst()
+        .or(() -> ofVolume.size() == 1 ? Optional.of(ofVolume.getFirst()) : Optional.empty())
+        .orElseThrow(() ->
+            new StorageSystemException.NotFound(
+                "growth rule '%s' does not exist; rules for volumes: %s"
+                    .formatted(
+                        HumanFormat.sanitize(address.path()),
+                        rules.isEmpty()
+                            ? "none"
+                            : rules.stream()
+                                .map(GrowthSettings::name)
+                                .collect(Collectors.joining(", ")))));
+  }
+
+  private void requireEffective(
+      Configuration configuration, String host, GrowthSettings rule, List<GrowthSettings> all)
+      throws StorageSystemException, IOException {
+    var settings =
+        configuration.hosts().stream()
+            .filter(it -> it.name().equals(host))
+            .findFirst()
+            .orElseThrow();
+    var inventory = context.open(configuration, settings).system().inventory();
+    var ineffective = IneffectiveSetting.of(rule, all, List.of(inventory));
+    if (ineffective.isPresent()) {
+      throw new StorageSystemException.Refused(
+          "the growth rule would have no effect: " + ineffective.get().reason());
+    }
+  }
+
+  /// The rule that names a volume without a pattern, and applies to no other host.
+  private static Optional<GrowthSettings> ownRule(
+      Configuration configuration, String host, String path) {
+    return volumeRules(configuration)
+        .filter(rule -> ("/" + path).endsWith("/" + rule.target().glob()))
+        .filter(rule ->
+            configuration.hosts().stream()
+                .map(HostSettings::name)
+                .filter(rule.host()::matches)
+                .toList()
+                .equals(List.of(host)))
+        .findFirst();
+  }
+
+  private static String freeName(Configuration configuration, String volume) {
+    var taken = configuration.growth().stream().map(GrowthSettings::name).toList();
+    var base =
+        volume
+            .substring(0, Math.min(volume.length(), 50))
+            .replaceFirst("^(?=[^A-Za-z0-9])", "volume");
+    var name = base;
+    for (int n = 2; taken.contains(name); n++) {
+      name = base + "-" + n;
+    }
+    return name;
+  }
+
+  private static Stream<GrowthSettings> volumeRules(Configuration configuration) {
+    return configuration.growth().stream()
+        .filter(rule -> rule.target() instanceof GrowthSettings.VolumeTarget);
+  }
+
+  private static ConfigListEditor editor(PolicyEditor files) {
+    return new ConfigListEditor(files.sources(), "growth", "name");
+  }
+
+  private static String size(long bytes) {
+    return UnitFormat.format(bytes) + (bytes % 1024 == 0 ? "" : "B");
+  }
+}
